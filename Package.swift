@@ -59,6 +59,8 @@ let asn1: Target.Dependency = .product(name: "SwiftASN1", package: "swift-asn1")
 let crypto: Target.Dependency = .product(name: "Crypto", package: "swift-crypto")
 let cryptoExtras: Target.Dependency = .product(name: "CryptoExtras", package: "swift-crypto")
 let logging: Target.Dependency = .product(name: "Logging", package: "swift-log")
+let subprocess: Target.Dependency = .product(name: "Subprocess", package: "swift-subprocess")
+let systemPackage: Target.Dependency = .product(name: "SystemPackage", package: "swift-system")
 let heap: Target.Dependency = .product(name: "HeapModule", package: "swift-collections")
 let deque: Target.Dependency = .product(name: "DequeModule", package: "swift-collections")
 let arguments: Target.Dependency = .product(
@@ -69,7 +71,7 @@ let arguments: Target.Dependency = .product(
 let layers: KeyValuePairs<String, KeyValuePairs<String, [Target.Dependency]>> = [
     "Support": [
         "Basics": ["CMartlet", logging],
-        "Host": ["Basics", "CHost", "CMartlet"],
+        "Host": ["Basics", "CHost", "CMartlet", subprocess, systemPackage],
         "Documents": ["Basics", "CYAML"],
         "ConfigFiles": ["Basics", "Documents", "Host"],
         "Disks": ["Basics", "Host"],
@@ -334,13 +336,7 @@ let layers: KeyValuePairs<String, KeyValuePairs<String, [Target.Dependency]>> = 
             "ReplicaCore", "ServiceProxy", "Settings", "Store", "Supervisor", "Tokens", "Views",
             asn1, crypto, logging, nioCore, nioPosix, x509,
         ],
-        "Recovery": [
-            "APIServer", "AgentCore", "Backup", "Basics", "CHost", "Disks", "Documents",
-            "Encryption", "EtcdAPI", "HTTP", "Host", "Identity", "Joining", "Journal", "Keyspace",
-            "Kinds", "Migration", "Objects", "PodRuntime", "Raft", "Replica", "ReplicaCore",
-            "Resources", "Settings", "Store", "Supervisor", "WriteAheadLog", logging, nioCore,
-            nioPosix,
-        ],
+        "Recovery": ["APIServer", "AgentCore", "Backup", "Basics", "Disks", "Documents", "Encryption", "EtcdAPI", "HTTP", "Host", "Identity", "Joining", "Journal", "Keyspace", "Kinds", "Migration", "Objects", "PodRuntime", "Raft", "Replica", "ReplicaCore", "Resources", "Settings", "Store", "Supervisor", "WriteAheadLog", logging, nioCore, nioPosix],
         "ManifestFolder": [
             "Basics", "Documents", "HTTP", "History", "Host", "Joining", "Objects", "Settings",
             "Supervisor",
@@ -711,6 +707,8 @@ let package = Package(
         .package(url: "https://github.com/apple/swift-argument-parser.git", from: "1.8.0"),
         .package(url: "https://github.com/apple/swift-log.git", from: "1.16.0"),
         .package(url: "https://github.com/apple/swift-collections.git", from: "1.6.0"),
+        .package(url: "https://github.com/apple/swift-system.git", from: "1.8.0"),
+        .package(url: "https://github.com/swiftlang/swift-subprocess.git", from: "1.0.2", traits: []),
     ],
     targets: cTargets + libraryTargets + tools + fuzzers + testTargets
 )

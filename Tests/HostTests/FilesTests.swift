@@ -15,7 +15,7 @@ import Testing
     }
 
     @Test func `Removal handles any depth and any name, and follows no link`() throws {
-        let root = String(try Subprocess.runBlocking("mktemp", ["-d"]).outputText.dropLast())
+        let root = String(try HostProgram.runBlocking("mktemp", ["-d"]).outputText.dropLast())
         defer { Files.remove(root) }
         let script = """
             import os, sys
@@ -28,14 +28,14 @@ import Testing
             os.chmod(b"\\xff", 0o500)
             os.symlink(sys.argv[1] + "/outside", "link")
             """
-        try #require(try Subprocess.runBlocking("python3", ["-c", script, root]).status == 0)
+        try #require(try HostProgram.runBlocking("python3", ["-c", script, root]).status == 0)
         Files.remove(root + "/deep")
         #expect(try Files.entries(root) == ["outside"])
         #expect(try Files.entries(root + "/outside") == ["keep"])
     }
 
     @Test func `Only a missing path is an empty answer`() throws {
-        let root = String(try Subprocess.runBlocking("mktemp", ["-d"]).outputText.dropLast())
+        let root = String(try HostProgram.runBlocking("mktemp", ["-d"]).outputText.dropLast())
         defer { Files.remove(root) }
         #expect(try Files.entriesIfPresent(root + "/none").isEmpty)
         #expect(try Files.readTextIfPresent(root + "/none") == nil)
@@ -51,14 +51,14 @@ import Testing
         #expect(throws: FileError.self) { try Files.readTextIfPresent(root + "/folder") }
     }
 
-    @Test(.enabled(if: (try? Subprocess.runBlocking("id", ["-u"]))?.outputText == "0\n"))
+    @Test(.enabled(if: (try? HostProgram.runBlocking("id", ["-u"]))?.outputText == "0\n"))
     func `Removal stops at a mount point`() throws {
-        let root = String(try Subprocess.runBlocking("mktemp", ["-d"]).outputText.dropLast())
+        let root = String(try HostProgram.runBlocking("mktemp", ["-d"]).outputText.dropLast())
         defer { Files.remove(root) }
         let (data, point) = (root + "/data", root + "/pod/mounted")
         for path in [data + "/keep", point, root + "/pod/other"] { try Files.makeDirectories(path) }
-        try #require(try Subprocess.runBlocking("mount", ["--bind", data, point]).status == 0)
-        defer { _ = try? Subprocess.runBlocking("umount", [point]) }
+        try #require(try HostProgram.runBlocking("mount", ["--bind", data, point]).status == 0)
+        defer { _ = try? HostProgram.runBlocking("umount", [point]) }
         Files.remove(root + "/pod")
         #expect(try Files.entries(data) == ["keep"])
         #expect(try Files.entries(root + "/pod") == ["mounted"])

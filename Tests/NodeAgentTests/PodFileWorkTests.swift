@@ -94,11 +94,11 @@ struct PodFileWorkTests {
     }
 
     @Test func aStoppedWalkDoesNotMarkItsRoot() throws {
-        let root = String(try Subprocess.runBlocking("mktemp", ["-d"]).outputText.dropLast())
+        let root = String(try HostProgram.runBlocking("mktemp", ["-d"]).outputText.dropLast())
         defer { Files.remove(root) }
         for name in ["a", "b", "c"] { try Files.write([], to: root + "/" + name) }
         func isMarked() throws -> Bool {
-            try Subprocess.runBlocking("test", ["-g", root]).status == 0
+            try HostProgram.runBlocking("test", ["-g", root]).status == 0
         }
         var steps = 0
         #expect(throws: FileError.self) {

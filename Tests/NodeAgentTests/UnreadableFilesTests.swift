@@ -85,7 +85,7 @@ final class UnreadableFilesTests {
     @Test func `Usage and fsGroup reach any depth and any name, and follow no link`() throws {
         func python(_ body: String) throws -> String {
             let script = "import os, sys\nos.chdir(sys.argv[1])\n" + body
-            let result = try Subprocess.runBlocking("python3", ["-c", script, root])
+            let result = try HostProgram.runBlocking("python3", ["-c", script, root])
             try #require(result.status == 0, "\(result.errorText)")
             return result.outputText
         }

@@ -76,7 +76,7 @@ struct ClusterRecoveryTests {
         let old = try layOut(replicas: 3, surviving: [2])
         try RuntimeIdentity.keep(in: directory, old)
         let copy = DataDirectory(folder.path + "/copy")
-        _ = try Subprocess.runBlocking("cp", ["-a", directory.path, copy.path])
+        _ = try HostProgram.runBlocking("cp", ["-a", directory.path, copy.path])
         let new = try ClusterRecovery(dataDir: copy.path).run().layout
         #expect(try RuntimeIdentity.of("node-1", in: copy, new) == hexadecimal(new.clusterID))
     }

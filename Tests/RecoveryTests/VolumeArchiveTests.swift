@@ -14,7 +14,7 @@ final class Workshop {
 
     @discardableResult
     func sh(_ script: String) throws -> String {
-        let result = try Subprocess.runBlocking("bash", ["-ec", "cd \"$0\"; " + script, path])
+        let result = try HostProgram.runBlocking("bash", ["-ec", "cd \"$0\"; " + script, path])
         try #require(result.status == 0, "\(script): \(result.errorText)")
         return result.outputText
     }

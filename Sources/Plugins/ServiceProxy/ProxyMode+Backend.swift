@@ -4,15 +4,15 @@ public import PluginSettings
 extension ProxyMode {
     /// Throws if this host cannot run an optional mode.
     public func checkHost() throws(ProxyError) {
-        if self == .iptables { _ = try HostProgram("iptables-restore", package: "iptables") }
+        if self == .iptables { _ = try NetworkTool("iptables-restore", package: "iptables") }
         guard self == .ipvs else { return }
-        if !Files.exists(IPVSBackend.listingPath), let modprobe = Subprocess.find("modprobe") {
-            _ = try? Subprocess.runBlocking(modprobe, ["ip_vs"])
+        if !Files.exists(IPVSBackend.listingPath), let modprobe = HostProgram.find("modprobe") {
+            _ = try? HostProgram.runBlocking(modprobe, ["ip_vs"])
         }
         guard Files.exists(IPVSBackend.listingPath) else {
             throw ProxyError("the kernel has no IPVS (module ip_vs); use nftables or iptables")
         }
-        _ = try HostProgram("ipvsadm", package: "ipvsadm")
+        _ = try NetworkTool("ipvsadm", package: "ipvsadm")
     }
 
     /// Removes what an earlier run in another mode left behind, and returns this mode's backend.

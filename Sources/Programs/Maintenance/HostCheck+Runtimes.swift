@@ -80,7 +80,7 @@ extension HostCheck {
         return [
             HostCheck(name: "cri-dockerd streaming", problem: streamsToEveryone ? open : nil),
             HostCheck(
-                name: "socat", problem: Subprocess.find("socat") == nil ? socat : nil,
+                name: "socat", problem: HostProgram.find("socat") == nil ? socat : nil,
                 isRequired: false),
             HostCheck(name: "Docker logs", problem: logs, isRequired: false),
             HostCheck(

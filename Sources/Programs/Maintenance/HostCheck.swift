@@ -21,7 +21,7 @@ package struct HostCheck {
             "ip": "iproute2", "nft": "nftables", "iptables": "iptables", "conntrack": "conntrack",
         ]
         for (program, package) in packages {
-            let isFound: Bool = Subprocess.find(program) != nil
+            let isFound: Bool = HostProgram.find(program) != nil
             checks.append(HostCheck(name: program, problem: isFound ? nil : "install \(package)"))
         }
         checks += ["cpu", "memory", "pids"].map(cgroup)
@@ -75,7 +75,7 @@ package struct HostCheck {
     {
         let own: String = unsafe getenv("PATH").map { unsafe String(cString: $0) + ":" } ?? ""
         let path: String = "PATH=\(own)/usr/local/sbin:/usr/local/bin:/usr/sbin:/usr/bin:/sbin:/bin"
-        let result: Subprocess.Result? = try? Subprocess.runBlocking(
+        let result: HostProgram.Result? = try? HostProgram.runBlocking(
             "/usr/bin/env", [path] + prefix + ["sh", "-c", script] + arguments)
         guard result?.status != 0 else { return nil }
         return String(result?.errorText.split(separator: "\n").first ?? "not available")

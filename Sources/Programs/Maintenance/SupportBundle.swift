@@ -76,8 +76,8 @@ package struct SupportBundle {
         for (name, bytes) in files {
             try Files.write(bytes, to: "\(scratch)/martlet-support/\(name)")
         }
-        let result: Subprocess.Result = try Subprocess.runBlocking(
-            "tar", ["-czf", scratch + "/bundle", "-C", scratch, "martlet-support"])
+        let result: HostProgram.Result = try HostProgram.runBlocking(
+            "tar", ["-czf", scratch + "/bundle", "-C", scratch, "martlet-support"], within: .seconds(600))
         guard result.status == 0 else { throw CommandError(result.errorText) }
         Files.setMode(scratch + "/bundle", 0o600)
         try Files.rename(scratch + "/bundle", to: path)

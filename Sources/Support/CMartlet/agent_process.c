@@ -19,27 +19,6 @@
 
 extern char **environ;
 
-int martlet_run(const char *path, const char *const *arguments) {
-    // vfork would do; fork of a small agent costs well under a millisecond and is safer.
-    pid_t child = fork();
-    if (child < 0) return -errno;
-    if (child == 0) {
-        int null = open("/dev/null", O_RDWR);
-        for (int fd = 0; fd < 3; fd++)
-            if (null < 0 || dup2(null, fd) < 0) _exit(127);
-        syscall(SYS_close_range, 3, ~0U, 0);
-        sigset_t none;
-        sigemptyset(&none);
-        sigprocmask(SIG_SETMASK, &none, NULL);
-        execv(path, (char *const *)arguments);
-        _exit(127);
-    }
-    int status;
-    while (waitpid(child, &status, 0) < 0)
-        if (errno != EINTR) return -errno;
-    return WIFSIGNALED(status) ? 128 + WTERMSIG(status) : WEXITSTATUS(status);
-}
-
 int martlet_become_subreaper(void) {
     return prctl(PR_SET_CHILD_SUBREAPER, 1, 0, 0, 0) == 0 ? 0 : errno;
 }

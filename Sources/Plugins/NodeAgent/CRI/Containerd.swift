@@ -27,7 +27,7 @@ public final class Containerd: Sendable {
     public static func obstacle() -> String? {
         guard martlet_can_isolate() else { return "it needs root" }
         let programs: [String] = ["containerd", "containerd-shim-runc-v2", "ctr", "runc"]
-        var missing: [String] = programs.filter { Subprocess.find($0) == nil }
+        var missing: [String] = programs.filter { HostProgram.find($0) == nil }
         if pluginDirectory == nil { missing.append("the CNI plugins") }
         if !BuiltInImages.hasBusybox { missing.append("a static busybox") }
         guard !missing.isEmpty else { return nil }
@@ -51,7 +51,7 @@ public final class Containerd: Sendable {
         network: PodNetwork, mirrors: [RegistryMirror],
         onExit: @escaping @Sendable (String) -> Void
     ) async throws {
-        guard let program = Subprocess.find("containerd"), let plugins = Self.pluginDirectory else {
+        guard let program = HostProgram.find("containerd"), let plugins = Self.pluginDirectory else {
             throw RuntimeError("RuntimeNotReady", Self.obstacle() ?? "cannot find containerd")
         }
         try files.write(network: network, plugins: plugins, mirrors: mirrors)
@@ -150,7 +150,7 @@ public final class Containerd: Sendable {
 
     /// The process id or a negative errno; nil after `stop`.
     private func spawn(_ program: String) -> Int32? {
-        let untie: String? = outlivesAgent ? Subprocess.find("setpriv") : nil
+        let untie: String? = outlivesAgent ? HostProgram.find("setpriv") : nil
         let prefix: [String] = untie.map { [$0, "--pdeathsig", "clear"] } ?? []
         let arguments: [String] = prefix + [program, "--config", files.config]
         let variables: [String] = Self.environment()

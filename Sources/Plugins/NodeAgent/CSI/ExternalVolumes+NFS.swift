@@ -13,7 +13,7 @@ import Volumes
 extension ExternalVolumes {
     func mountNFS(_ use: VolumeUse, of pod: String, within deadline: Duration) async throws {
         let source: CoreV1.NFSVolumeSource = use.spec.ifPresent?.nfs ?? use.volume.nfs
-        guard let program: String = Subprocess.find("mount.nfs") else {
+        guard let program: String = HostProgram.find("mount.nfs") else {
             throw DriverError("mount.nfs is not installed on the node; Debian has it in nfs-common")
         }
         guard !source.server.hasPrefix("-") else {
@@ -24,20 +24,21 @@ extension ExternalVolumes {
         let export: String = (isIPv6 ? "[\(source.server)]" : source.server) + ":" + source.path
         let options: [String] =
             use.spec.mountOptions + (use.isReadOnly || source.readOnly ? ["ro"] : [])
-        let seconds = String(deadline.wholeMilliseconds / 1_000)
-        var arguments: [String] = ["--kill-after=5", seconds, program, export, target]
-        if !options.isEmpty { arguments += ["-o", options.joined(separator: ",")] }
-        let result: Subprocess.Result = try await host.runtime.fileWork.run(
+        let arguments: [String] =
+            [export, target] + (options.isEmpty ? [] : ["-o", options.joined(separator: ",")])
+        let problem: String? = try await host.runtime.fileWork.run(
             Self.work(at: target), of: pod, within: deadline + .seconds(10)
-        ) { [arguments] _ in
+        ) { _ in
             try Files.makeDirectories(target, mode: 0o750)
-            return try Subprocess.runBlocking("timeout", arguments)
+            do {
+                let result: HostProgram.Result = try HostProgram.runBlocking(
+                    program, arguments, within: deadline)
+                return result.status == 0 ? nil : result.errorText
+            } catch {
+                return "\(error)"
+            }
         }
-        guard result.status == 0 else {
-            let problem: String =
-                result.status == 124 ? "no answer in \(seconds) s" : result.errorText
-            throw DriverError("cannot mount \(export): \(problem)")
-        }
+        if let problem { throw DriverError("cannot mount \(export): \(problem)") }
     }
 
     func unmountNFS(at path: String, of pod: String) async throws {

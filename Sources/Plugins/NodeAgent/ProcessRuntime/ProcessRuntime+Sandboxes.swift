@@ -1,6 +1,7 @@
 public import AgentCore
 import Basics
 import CMartlet
+import Glibc
 import Host
 public import PodRuntime
 
@@ -130,7 +131,12 @@ extension ProcessRuntime {
             return .failure(RuntimeError("CreatePodSandboxError", error.description))
         }
         let path = configuration.shimPath
-        let code = run(path, hasNetwork ? ["--network", directory.path] : [directory.path])
+        let code: Int32
+        do {
+            code = try run(path, hasNetwork ? ["--network", directory.path] : [directory.path])
+        } catch {
+            return .failure(RuntimeError("CreatePodSandboxError", "\(error)"))
+        }
         guard code == 0, let pid = try? directory.shimPID() else {
             let log = (try? Files.readTextIfPresent(directory.path + "/shim.log")) ?? ""
             return .failure(
@@ -148,8 +154,12 @@ extension ProcessRuntime {
         return .success(pid)
     }
 
-    private func run(_ path: String, _ arguments: [String]) -> Int32 {
-        unsafe withCStrings([path] + arguments) { unsafe martlet_run(path, $0) }
+    /// The shim leaves a daemon behind, which keeps the streams that it gets here.
+    private func run(_ path: String, _ arguments: [String]) throws -> Int32 {
+        let null: Int32 = unsafe open("/dev/null", O_RDWR | O_CLOEXEC)
+        guard null >= 0 else { throw Files.failure("cannot open", "/dev/null") }
+        defer { close(null) }
+        return try HostProgram.runBlocking(path, arguments, on: null)
     }
 
     public func stopPodSandbox(_ id: String) async {

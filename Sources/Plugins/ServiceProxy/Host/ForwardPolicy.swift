@@ -17,7 +17,7 @@ public struct ForwardPolicy: Sendable {
 
     /// Adds the missing rules if the policy is DROP. Does nothing on a host without iptables.
     public func open() async throws(ProxyError) {
-        guard let (iptables, lines) = await listing(), lines.contains("-P FORWARD DROP") else {
+        guard let (iptables, lines) = try await listing(), lines.contains("-P FORWARD DROP") else {
             return
         }
         let mark: String = NftablesObjects.masqueradeMark
@@ -26,8 +26,8 @@ public struct ForwardPolicy: Sendable {
             "-m conntrack --ctstate RELATED,ESTABLISHED",
         ]
         for match in matches where !lines.contains(where: { isOwn($0) && $0.contains(match) }) {
-            let rule: String = "-w -A FORWARD \(match) -m comment --comment \(comment) -j ACCEPT"
-            try await iptables.run(rule.split(separator: " ").map(String.init))
+            let rule: String = "-A FORWARD \(match) -m comment --comment \(comment) -j ACCEPT"
+            try await iptables.run(NetworkTool.lockWait + rule.split(separator: " ").map(String.init))
         }
     }
 
@@ -41,10 +41,10 @@ public struct ForwardPolicy: Sendable {
 
     /// The nftables tables that drop forwarded packets by default, and that `open` cannot change.
     public func otherTables() async -> [String] {
-        let chains: String? = try? await HostProgram("nft", package: "nftables").run([
+        let chains: String? = try? await NetworkTool("nft", package: "nftables").run([
             "list", "chains",
         ])
-        let isHandled: Bool = await listing()?.lines.contains("-P FORWARD DROP") == true
+        let isHandled: Bool = (try? await listing())?.lines.contains("-P FORWARD DROP") == true
         var table: String = ""
         var found: Set<String> = []
         for line in (chains ?? "").split(separator: "\n") {
@@ -62,12 +62,12 @@ public struct ForwardPolicy: Sendable {
 
     /// Removes the rules that `open` has added.
     public func remove() async throws(ProxyError) {
-        guard let (iptables, lines) = await listing() else { return }
+        guard let (iptables, lines) = try await listing() else { return }
         for line in lines where isOwn(line) {
             let words: [String] = line.dropFirst(2).split(separator: " ").map {
                 $0.filter { $0 != "\"" }
             }
-            try await iptables.run(["-w", "-D"] + words)
+            try await iptables.run(NetworkTool.lockWait + ["-D"] + words)
         }
     }
 
@@ -75,10 +75,17 @@ public struct ForwardPolicy: Sendable {
         line.split { $0 == " " || $0 == "\"" }.contains { $0 == comment }
     }
 
-    private func listing() async -> (iptables: HostProgram, lines: [Substring])? {
-        guard let iptables = try? HostProgram(host.family.iptables, package: "iptables"),
-            let text = try? await iptables.run(["-w", "-S", "FORWARD"])
-        else { return nil }
-        return (iptables, text.split(separator: "\n"))
+    /// Nil where iptables is missing or does not work. A held lock says nothing about that.
+    private func listing() async throws(ProxyError) -> (iptables: NetworkTool, lines: [Substring])? {
+        guard let iptables = try? NetworkTool(host.family.iptables, package: "iptables") else {
+            return nil
+        }
+        do {
+            let text: String = try await iptables.run(NetworkTool.lockWait + ["-S", "FORWARD"])
+            return (iptables, text.split(separator: "\n"))
+        } catch {
+            guard error.description.contains("xtables lock") else { return nil }
+            throw error
+        }
     }
 }

@@ -8,7 +8,7 @@ public enum HostCleanup {
     public static func run(table: String, interface: String, hosts: [HostTopology])
         async throws(ProxyError)
     {
-        let ip = try HostProgram("ip", package: "iproute2")
+        let ip = try NetworkTool("ip", package: "iproute2")
         for host in hosts {
             try await ProxyMode.nftables.backend(table: table, interface: interface, host: host)
                 .remove()

@@ -121,6 +121,6 @@ public struct HostGuard: Sendable {
 
     @discardableResult
     private func run(_ lines: [String]) async throws(ProxyError) -> String {
-        try await HostProgram("nft", package: "nftables").run(["-f", "-"], input: lines)
+        try await NetworkTool("nft", package: "nftables").run(["-f", "-"], input: lines)
     }
 }

@@ -22,11 +22,11 @@ public struct HostInterface: Sendable {
     }
 
     private let name: String
-    private let ip: HostProgram
+    private let ip: NetworkTool
 
     public init(name: String) throws(ProxyError) {
         self.name = name
-        ip = try HostProgram("ip", package: "iproute2")
+        ip = try NetworkTool("ip", package: "iproute2")
     }
 
     /// The unicast routes of a family, except default routes.
@@ -110,7 +110,7 @@ public struct HostInterface: Sendable {
         }
         try KernelSettings.enableForwarding(host.family)
         if !Files.exists("/proc/sys/net/bridge") {
-            _ = try? await HostProgram("modprobe", package: "kmod").run(["br_netfilter"])
+            _ = try? await NetworkTool("modprobe", package: "kmod").run(["br_netfilter"])
         }
         host.filtersBridges = KernelSettings.set(
             "bridge/bridge-nf-call-" + host.family.iptables, to: "1")

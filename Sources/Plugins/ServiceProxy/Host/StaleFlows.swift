@@ -48,7 +48,7 @@ public struct StaleFlows: Sendable {
     }
 
     func delete(_ family: IPFamily) async throws(ProxyError) {
-        let conntrack = try HostProgram("conntrack", package: "conntrack")
+        let conntrack = try NetworkTool("conntrack", package: "conntrack")
         let list: [String] = ["-L", "-p", "udp", "-f", family.rawValue.lowercased()]
         for arguments in deletions(in: try await conntrack.run(list)) {
             // It also fails when the flows have expired in the meantime.

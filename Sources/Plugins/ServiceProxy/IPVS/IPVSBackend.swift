@@ -8,8 +8,8 @@ public final class IPVSBackend: ProxyBackend {
     private let host: HostTopology
     private let interface: String
     private let rules: NftablesBackend
-    private let ipvsadm: HostProgram
-    private let ip: HostProgram
+    private let ipvsadm: NetworkTool
+    private let ip: NetworkTool
     private let servers: Locked<VirtualServers>
 
     public init(table: String, interface: String, host: HostTopology) throws(ProxyError) {
@@ -18,8 +18,8 @@ public final class IPVSBackend: ProxyBackend {
         self.host = host
         self.interface = interface
         rules = try NftablesBackend(table: table, host: host, routesServices: true)
-        ipvsadm = try HostProgram("ipvsadm", package: "ipvsadm")
-        ip = try HostProgram("ip", package: "iproute2")
+        ipvsadm = try NetworkTool("ipvsadm", package: "ipvsadm")
+        ip = try NetworkTool("ip", package: "iproute2")
         servers = Locked(VirtualServers(listing: "", host: host))
     }
 

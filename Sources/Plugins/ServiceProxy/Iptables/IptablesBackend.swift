@@ -4,16 +4,16 @@ import Kinds
 public struct IptablesBackend: ProxyBackend {
     private let script: IptablesScript
     private let base: NftablesBackend
-    private let iptables: HostProgram
-    private let save: HostProgram
-    private let restore: HostProgram
+    private let iptables: NetworkTool
+    private let save: NetworkTool
+    private let restore: NetworkTool
 
     public init(table: String, host: HostTopology) throws(ProxyError) {
         script = IptablesScript(host: host)
         base = try NftablesBackend(table: table, host: host, routesServices: false)
-        iptables = try HostProgram(host.family.iptables, package: "iptables")
-        save = try HostProgram(host.family.iptables + "-save", package: "iptables")
-        restore = try HostProgram(host.family.iptables + "-restore", package: "iptables")
+        iptables = try NetworkTool(host.family.iptables, package: "iptables")
+        save = try NetworkTool(host.family.iptables + "-save", package: "iptables")
+        restore = try NetworkTool(host.family.iptables + "-restore", package: "iptables")
     }
 
     public func replace(with routes: RouteSet) async throws(ProxyError) {
@@ -27,7 +27,7 @@ public struct IptablesBackend: ProxyBackend {
 
     public func isIntact() async -> Bool {
         for (table, chain) in [("nat", "SERVICES"), ("filter", "REFUSE")] {
-            let check: [String] = ["-w", "-t", table, "-C", "OUTPUT", "-j", script.prefix + chain]
+            let check: [String] = NetworkTool.lockWait + ["-t", table, "-C", "OUTPUT", "-j", script.prefix + chain]
             guard (try? await iptables.run(check)) != nil else { return false }
         }
         return await base.isIntact()
@@ -43,6 +43,7 @@ public struct IptablesBackend: ProxyBackend {
     }
 
     private func run(_ lines: [String]) async throws(ProxyError) {
-        if !lines.isEmpty { try await restore.run(["--wait", "--noflush"], input: lines) }
+        guard !lines.isEmpty else { return }
+        try await restore.run(NetworkTool.lockWait + ["--noflush"], input: lines)
     }
 }

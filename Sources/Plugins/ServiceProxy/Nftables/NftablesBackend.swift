@@ -1,13 +1,13 @@
 /// Programs the kernel with `nft`.
 public struct NftablesBackend: ProxyBackend {
     private let script: NftablesScript
-    private let nft: HostProgram
+    private let nft: NetworkTool
     private let routesServices: Bool
 
     /// Without `routesServices` the table only gives pods outbound NAT.
     public init(table: String, host: HostTopology, routesServices: Bool) throws(ProxyError) {
         script = NftablesScript(table: table, host: host)
-        nft = try HostProgram("nft", package: "nftables")
+        nft = try NetworkTool("nft", package: "nftables")
         self.routesServices = routesServices
     }
 

@@ -8,8 +8,8 @@ import Views
 public final class Overlay: Sendable {
     private let plan: OverlayPlan
     private let mtu: Int64
-    private let ip: HostProgram
-    private let bridge: HostProgram
+    private let ip: NetworkTool
+    private let bridge: NetworkTool
     /// By node name. Nil until the Nodes have been listed.
     private let peers: Locked<[String: OverlayPlan.Peer]?> = Locked(nil)
     private let wakeups = AsyncStream<Void>.makeStream(bufferingPolicy: .bufferingNewest(1))
@@ -17,8 +17,8 @@ public final class Overlay: Sendable {
     public init(_ plan: OverlayPlan, mtu: Int64) throws(ProxyError) {
         self.plan = plan
         self.mtu = mtu
-        ip = try HostProgram("ip", package: "iproute2")
-        bridge = try HostProgram("bridge", package: "iproute2")
+        ip = try NetworkTool("ip", package: "iproute2")
+        bridge = try NetworkTool("bridge", package: "iproute2")
     }
 
     public func observe(_ changes: [Change]) {

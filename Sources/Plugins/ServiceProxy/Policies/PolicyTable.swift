@@ -25,7 +25,7 @@ struct PolicyTable {
             return state = .absent
         }
         state = .unknown
-        let nft: HostProgram = try Self.nft()
+        let nft: NetworkTool = try Self.nft()
         var isCurrent: Bool = false
         if case .holding(let old) = before {
             let lines: [String] = script.update(from: old, to: content)
@@ -45,14 +45,14 @@ struct PolicyTable {
 
     /// Ends the tracked connections of an address, which the rules would accept for its next pod.
     static func forgetConnections(of address: IPAddress) async {
-        guard let conntrack = try? HostProgram("conntrack", package: "conntrack") else { return }
+        guard let conntrack = try? NetworkTool("conntrack", package: "conntrack") else { return }
         for side in ["--orig-src", "--reply-src"] {
             // It also fails when there is none.
             _ = try? await conntrack.run(["-D", side, address.description])
         }
     }
 
-    private static func nft() throws(ProxyError) -> HostProgram {
-        try HostProgram("nft", package: "nftables")
+    private static func nft() throws(ProxyError) -> NetworkTool {
+        try NetworkTool("nft", package: "nftables")
     }
 }

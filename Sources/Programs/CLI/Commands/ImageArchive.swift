@@ -42,11 +42,11 @@ enum ImageArchive {
     }
 
     private static func save(_ image: String, with program: String, to path: String) async throws {
-        guard let found: String = Subprocess.find(program) else {
+        guard let found: String = HostProgram.find(program) else {
             throw CommandError("--from \(program): there is no such program in PATH")
         }
-        let result: Subprocess.Result = try await Subprocess.run(
-            "sh", ["-c", "exec \"$@\" >\"$0\"", path, found, "save", image])
+        let result: HostProgram.Result = try await HostProgram.run(
+            "sh", ["-c", "exec \"$@\" >\"$0\"", path, found, "save", image], within: HostProgram.bulkDeadline)
         guard result.status == 0 else {
             throw CommandError("`\(program) save \(image)` failed: \(result.errorText)")
         }

@@ -28,7 +28,7 @@ struct EnvtestAssetsCommand: AsyncParsableCommand {
             for link in links { try Self.requireReplaceable(link, by: program) }
             for link in links { try Self.link(link, to: program) }
             if !Files.exists(path + "/kubectl"),
-                let kubectl: String = Subprocess.find("kubectl").flatMap(Files.resolved)
+                let kubectl: String = HostProgram.find("kubectl").flatMap(Files.resolved)
             {
                 try Self.link(path + "/kubectl", to: kubectl)
             }

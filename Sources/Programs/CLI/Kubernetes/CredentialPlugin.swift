@@ -5,6 +5,9 @@ import Host
 
 /// The `exec` entry of a kubeconfig's user: a program that prints credentials.
 struct CredentialPlugin {
+    /// Leaves a person the time to sign in.
+    private static let deadline: Duration = .seconds(3_600)
+
     let json: JSON
     /// A command with a slash is relative to this folder.
     let folder: String
@@ -32,8 +35,8 @@ struct CredentialPlugin {
         let script: String =
             "exec \"$@\"" + (isInteractive ? " </proc/$PPID/fd/0" : "")
             + (hasTerminal ? " 2>/proc/$PPID/fd/2" : "")
-        let result: Subprocess.Result = try await Subprocess.run(
-            "sh", ["-c", script, "sh"] + words)
+        let result: HostProgram.Result = try await HostProgram.run(
+            "sh", ["-c", script, "sh"] + words, within: Self.deadline)
         guard result.status == 0, let status = (try? JSON.parse(result.output))?["status"] else {
             let hint: String? = result.status == 127 ? json["installHint"]?.stringValue : nil
             let cause: String =

@@ -5,8 +5,6 @@ import Glibc
 import Host
 import Supervisor
 
-import enum Host.Subprocess
-
 struct DashboardCommand: AsyncParsableCommand {
     static let configuration = CommandConfiguration(
         commandName: "dashboard", abstract: "Print a sign-in link for the dashboard, and open it.",
@@ -42,6 +40,6 @@ struct DashboardCommand: AsyncParsableCommand {
         let page: String = "<meta http-equiv=\"refresh\" content=\"0;url=\(link)\">\n"
         try Files.save(path, text: page, mode: 0o600)
         let script: String = "xdg-open \"$0\" </dev/null >/dev/null 2>&1 &"
-        _ = try await Subprocess.run("/bin/sh", ["-c", script, path])
+        _ = try await HostProgram.run("/bin/sh", ["-c", script, path])
     }
 }

@@ -63,8 +63,8 @@ package struct HostAddress {
     }
 
     private static func query(_ arguments: [String]) -> [JSON] {
-        guard let ip = Subprocess.find("ip"),
-            let result = try? Subprocess.runBlocking(ip, ["-4", "-json"] + arguments)
+        guard let ip = HostProgram.find("ip"),
+            let result = try? HostProgram.runBlocking(ip, ["-4", "-json"] + arguments)
         else { return [] }
         return (try? JSON.parse(result.output))?.elements ?? []
     }

@@ -42,8 +42,8 @@ package struct HostLink {
     }
 
     private static func query(_ arguments: [String]) -> [JSON] {
-        guard let ip = Subprocess.find("ip"),
-            let result = try? Subprocess.runBlocking(ip, ["-json"] + arguments)
+        guard let ip = HostProgram.find("ip"),
+            let result = try? HostProgram.runBlocking(ip, ["-json"] + arguments)
         else { return [] }
         return (try? JSON.parse(result.output))?.elements ?? []
     }

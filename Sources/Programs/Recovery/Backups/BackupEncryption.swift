@@ -13,13 +13,13 @@ enum BackupEncryption {
 
     static func encrypt(_ file: String, for recipients: [String], to target: String) throws {
         let keys: [String] = recipients.map { "--recipient=\($0)" }
-        try HostProgram.run("age", keys + ["--output=\(target)", "--", file])
+        try age(keys + ["--output=\(target)", "--", file])
     }
 
     static func decrypt(_ file: String, identity: String, to target: String) throws {
         do {
-            try HostProgram.run(
-                "age", ["--decrypt", "--identity=-", "--output=\(target)", "--", file],
+            try age(
+["--decrypt", "--identity=-", "--output=\(target)", "--", file],
                 input: try Files.loadUTF8(identity))
         } catch {
             throw CommandError("cannot decrypt the backup with \(identity): \(error)")
@@ -61,13 +61,18 @@ enum BackupEncryption {
         }
     }
 
+    private static func age(_ arguments: [String], input: Bytes = []) throws {
+        try HostProgram.output(
+            "age", arguments, input: input, omitting: "age: report unexpected", within: HostProgram.bulkDeadline)
+    }
+
     static func check(recipients: [String]) throws {
         // The message of `age` would repeat the secret.
         guard !recipients.contains(where: { $0.uppercased().contains("AGE-SECRET-KEY") }) else {
             throw CommandError("--backup-recipient is the public key, not the secret one")
         }
         do {
-            try HostProgram.run("age", recipients.map { "--recipient=\($0)" })
+            try age(recipients.map { "--recipient=\($0)" })
         } catch {
             throw CommandError("--backup-recipient: \(error)")
         }

@@ -16,6 +16,9 @@ package struct BackupRemote: Sendable, Hashable, CustomStringConvertible {
         "--log-format=", "--ask-password=false",
     ]
 
+    /// Long, because a slow link is no fault, and `--timeout` ends a transfer that stalls.
+    private static let deadline: Duration = .seconds(7 * 24 * 3_600)
+
     /// Up to and including the colon. It may hold credentials.
     private let remote: String
     private var path: String
@@ -91,13 +94,13 @@ package struct BackupRemote: Sendable, Hashable, CustomStringConvertible {
 
     /// rclone 1.60 cannot reach S3 while `AWS_CA_BUNDLE` is set, so it gets that file by flag.
     private static func run(_ arguments: [String]) throws -> String {
-        do { return try HostProgram.run("rclone", arguments) } catch {
+        do { return try HostProgram.output("rclone", arguments, within: deadline) } catch {
             guard "\(error)".contains("LoadCustomCABundleError"),
                 let value = unsafe getenv("AWS_CA_BUNDLE")
             else { throw error }
             let flag: String = unsafe "--ca-cert=" + String(cString: value)
-            let program: String = try HostProgram.find("rclone")
-            return try HostProgram.run("env", ["--unset=AWS_CA_BUNDLE", program, flag] + arguments)
+            let program: String = try HostProgram.require("rclone")
+            return try HostProgram.output("env", ["--unset=AWS_CA_BUNDLE", program, flag] + arguments, within: deadline)
         }
     }
 

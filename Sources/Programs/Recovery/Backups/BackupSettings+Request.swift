@@ -32,7 +32,7 @@ extension BackupSettings {
         guard settings.remote != nil else {
             throw CommandError("--backup-remote is rclone's REMOTE:PATH, or an absolute path")
         }
-        _ = try HostProgram.find("rclone")
+        _ = try HostProgram.require("rclone")
         try BackupEncryption.check(recipients: settings.recipients)
         return settings
     }

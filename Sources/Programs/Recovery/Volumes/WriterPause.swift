@@ -1,5 +1,4 @@
 import Basics
-import CHost
 import Dispatch
 import Glibc
 import Host
@@ -40,15 +39,16 @@ package final class WriterPause {
     /// Resumes what an earlier agent left stopped.
     package static func recover(journal: String) throws {
         guard try Files.isPresent(journal) else { return }
-        try HostProgram.run("sh", ["-c", undo, "sh", journal])
+        try HostProgram.output("sh", ["-c", undo, "sh", journal])
     }
 
     /// Starts the watchdog and the clock, and stops nothing yet. Call `end` in any case.
     package init(journal: String, limit: Duration) throws {
         let milliseconds = UInt64(clamping: limit.wholeMilliseconds)
-        _ = try HostProgram.find("timeout")
+        _ = try HostProgram.require("timeout")
+        let setsid: String = try HostProgram.require("setsid")
         let words: [String] = [
-            try HostProgram.find("setsid"), "sh", "-c", Self.watch, "martlet-pause", journal,
+            "sh", "-c", Self.watch, "martlet-pause", journal,
             "\(milliseconds / 1000 + 1)",
         ]
         var pair: [Int32] = [-1, -1]
@@ -60,8 +60,8 @@ package final class WriterPause {
         deadline = MonotonicTime.now().advanced(milliseconds: milliseconds)
         ended.enter()
         startThread("pause") { [ended, socket = pair[1]] in
-            let packed: [CChar] = words.flatMap(\.utf8CString)
-            _ = unsafe martlet_run_program(packed, words.count, [socket, socket, socket])
+            _ = try? HostProgram.runBlocking(
+                setsid, words, on: socket, within: limit + HostProgram.shortDeadline)
             close(socket)
             ended.leave()
         }

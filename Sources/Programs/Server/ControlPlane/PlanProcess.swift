@@ -28,10 +28,11 @@ package enum PlanProcess {
             try await slots.acquire(for: tenant)
             defer { slots.release(for: tenant) }
             let input: Bytes = try await question()
-            let ended: Subprocess.Result
+            let ended: HostProgram.Result
             do {
-                ended = try await Subprocess.run("/proc/self/exe", arguments, input: input)
-            } catch { throw .internalError("cannot start the plan: \(error)") }
+                ended = try await HostProgram.run("/proc/self/exe", arguments, input: input,
+ within: .seconds(secondsMax + 10))
+            } catch { throw .internalError("cannot run the plan: \(error)") }
             if ended.status == 0, let report = try? JSON.parse(ended.output) { return report }
             if ended.status == 128 + SIGALRM {
                 throw .timeout("the plan was stopped after \(secondsMax) seconds")

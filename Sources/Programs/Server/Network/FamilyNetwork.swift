@@ -71,7 +71,7 @@ struct FamilyNetwork: Sendable {
         let policy = ForwardPolicy(table: settings.tableName, host: host)
         forwarding = policy
         do { try await policy.open() } catch {
-            process.warn("the host's FORWARD policy drops the pods' packets: \(error)")
+            process.warn("the host's FORWARD policy may drop the pods' packets: \(error)")
         }
         for table in await policy.otherTables() {
             process.warn(

@@ -13,7 +13,7 @@ package struct NetworkSettings: Sendable, Hashable {
     /// Whether this process may create interfaces and packet rules.
     package static let isPrivileged: Bool = martlet_can_isolate()
     /// Whether `hostAddress` can exist.
-    package static var hasHostAddress: Bool { isPrivileged && Subprocess.find("ip") != nil }
+    package static var hasHostAddress: Bool { isPrivileged && HostProgram.find("ip") != nil }
 
     /// The defaults apply to a directory without the file, whose Services are in 10.96.0.0/16.
     package var serviceRange: IPNetwork = NetworkSettings.privateRange(96)

@@ -25,9 +25,6 @@ bool martlet_net_overlaps(uint32_t address, int prefix, const char *except);
 // The host's first address that is not a loopback one, 127.0.0.1 if there is none.
 uint32_t martlet_net_host_address(void);
 
-// Runs a program that ends by itself, with descriptors 0-2 on /dev/null and no others, and waits
-// for it. Returns its exit code, 128 + signal, or a negative errno.
-int martlet_run(const char *path, const char *const *arguments);
 // Makes orphaned descendants children of this process.
 int martlet_become_subreaper(void);
 // Connects to a Unix socket whose path may be longer than sun_path. Returns a non-blocking

@@ -229,9 +229,8 @@ public final class NodeAgent: Sendable {
     public func stopPodsIfHostShutsDown() async {
         let settings: NodeSettings = configuration.settings
         guard settings.shutdownGrace > .zero else { return }
-        let state: Subprocess.Result? = try? await onOwnThread {
-            try Subprocess.runBlocking("timeout", ["3", "systemctl", "is-system-running"])
-        }
+        let state: HostProgram.Result? = try? await HostProgram.run(
+            "systemctl", ["is-system-running"], within: .seconds(3))
         guard state?.outputText.hasPrefix("stopping") == true else { return }
         configuration.log.info("the host is shutting down; stopping the pods")
         nodeState.update { $0.isShuttingDown = true }

@@ -19,7 +19,7 @@ package enum BuiltInImages {
     /// static.
     private static func staticBusybox() -> String? {
         let own: String? = (try? executablePath()).map { Files.folder(of: $0) + "/busybox" }
-        return [Subprocess.find("busybox"), own].compactMap { $0 }.first { path in
+        return [HostProgram.find("busybox"), own].compactMap { $0 }.first { path in
             // A dynamically linked program names its loader in its first page.
             guard let head = try? Files.read(path, bytesMax: 4096) else { return false }
             return !head.prefix(4096).contains(Bytes("/ld-".utf8))
@@ -97,7 +97,7 @@ package enum BuiltInImages {
     }
 
     private static func run(_ program: String, _ arguments: [String]) throws -> String {
-        let result: Subprocess.Result = try Subprocess.runBlocking(program, arguments)
+        let result: HostProgram.Result = try HostProgram.runBlocking(program, arguments)
         guard result.status == 0 else {
             throw RuntimeError("RuntimeNotReady", "\(program): \(result.errorText)")
         }

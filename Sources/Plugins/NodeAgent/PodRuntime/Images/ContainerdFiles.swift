@@ -65,7 +65,7 @@ package struct ContainerdFiles: Sendable {
     private var otherHandlers: String {
         let prefix: String = "[plugins.\"io.containerd.grpc.v1.cri\".containerd.runtimes."
         var lines: [String] = []
-        if let program: String = Subprocess.find("crun") {
+        if let program: String = HostProgram.find("crun") {
             lines += [
                 prefix + "crun]", "runtime_type = \"io.containerd.runc.v2\"",
                 prefix + "crun.options]",
@@ -73,7 +73,7 @@ package struct ContainerdFiles: Sendable {
             ]
         }
         for (name, version) in [("runsc", "v1"), ("kata", "v2")]
-        where Subprocess.find("containerd-shim-\(name)-\(version)") != nil {
+        where HostProgram.find("containerd-shim-\(name)-\(version)") != nil {
             lines += [prefix + name + "]", "runtime_type = \"io.containerd.\(name).\(version)\""]
         }
         return lines.joined(separator: "\n")

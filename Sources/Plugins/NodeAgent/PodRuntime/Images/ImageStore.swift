@@ -162,7 +162,7 @@ public struct ImageStore: Sendable {
 
     private func ctr(_ arguments: [String], input: String = "/dev/null") async throws -> Bytes {
         let runtime: String = try await client.version().runtimeName
-        guard runtime == "containerd", let program = Subprocess.find("ctr") else {
+        guard runtime == "containerd", let program = HostProgram.find("ctr") else {
             throw RuntimeError(
                 "Unsupported",
                 "this needs containerd and its ctr program; the runtime is \(runtime)"
@@ -172,9 +172,8 @@ public struct ImageStore: Sendable {
             "-c", "gzip -dcf <\"$0\" | \"$@\"", input, program, "--address", client.socketPath,
             "--timeout", "1h", "--namespace", "k8s.io", "images",
         ]
-        let result: Subprocess.Result = try await onOwnThread {
-            try Subprocess.runBlocking("sh", command + arguments)
-        }
+        let result: HostProgram.Result = try await HostProgram.run(
+            "sh", command + arguments, within: .seconds(3_600) + HostProgram.shortDeadline)
         guard result.status == 0 else { throw RuntimeError("Failed", result.errorText) }
         return result.output
     }

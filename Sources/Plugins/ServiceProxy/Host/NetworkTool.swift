@@ -2,27 +2,32 @@ import Basics
 import Host
 
 /// One of the host's network tools.
-struct HostProgram: Sendable {
+struct NetworkTool: Sendable {
+    /// Makes iptables give up, naming the cause, if another program keeps the xtables lock.
+    static let lockWait: [String] = ["-w", "5"]
+
     private let name: String
     private let path: String
 
     init(_ name: String, package: String) throws(ProxyError) {
-        guard let path = Subprocess.find(name) else {
+        guard let path = HostProgram.find(name) else {
             throw ProxyError("\(name) was not found; install the package \(package)")
         }
         self.name = name
         self.path = path
     }
 
-    /// Returns its standard output.
+    /// Returns its standard output. The deadline grows by a second with each 100 lines of input.
     @discardableResult
     func run(_ arguments: [String], input: [String] = []) async throws(ProxyError) -> String {
         let text: String = input.map { $0 + "\n" }.joined()
-        let result: Subprocess.Result
+        let result: HostProgram.Result
         do {
-            result = try await Subprocess.run(path, arguments, input: Bytes(text.utf8))
+            result = try await HostProgram.run(
+                path, arguments, input: Bytes(text.utf8),
+                within: HostProgram.shortDeadline + .seconds(input.count / 100))
         } catch {
-            throw ProxyError("cannot run \(name): \(error)")
+            throw ProxyError("\(error)")
         }
         guard result.status == 0 else {
             throw ProxyError("\(name) failed: \(result.errorText.prefix(500))")
