@@ -58,6 +58,7 @@ let x509: Target.Dependency = .product(name: "X509", package: "swift-certificate
 let asn1: Target.Dependency = .product(name: "SwiftASN1", package: "swift-asn1")
 let crypto: Target.Dependency = .product(name: "Crypto", package: "swift-crypto")
 let cryptoExtras: Target.Dependency = .product(name: "CryptoExtras", package: "swift-crypto")
+let jwt: Target.Dependency = .product(name: "JWTKit", package: "jwt-kit")
 let logging: Target.Dependency = .product(name: "Logging", package: "swift-log")
 let subprocess: Target.Dependency = .product(name: "Subprocess", package: "swift-subprocess")
 let systemPackage: Target.Dependency = .product(name: "SystemPackage", package: "swift-system")
@@ -87,6 +88,7 @@ let layers: KeyValuePairs<String, KeyValuePairs<String, [Target.Dependency]>> = 
             nioSSL, nioWebSocket,
         ],
         "PKI": ["Basics", asn1, crypto, x509],
+        "WebTokens": ["Basics", "Documents", crypto, cryptoExtras, jwt],
     ],
     "Storage": [
         "Store": ["Basics"],
@@ -110,11 +112,7 @@ let layers: KeyValuePairs<String, KeyValuePairs<String, [Target.Dependency]>> = 
     "Etcd": [
         "Bolt": ["Basics"],
         "EtcdMessages": ["Basics", "Documents", "Store"],
-        "EtcdAPI": [
-            "Basics", "Bolt", "CCrypt", "Documents", "EtcdMessages", "HTTP", "Host", "Keyspace",
-            "LocalStore", "ReplicaCore", "Store", asn1, crypto, cryptoExtras, nioCore, nioPosix,
-            x509,
-        ],
+        "EtcdAPI": ["Basics", "Bolt", "CCrypt", "Documents", "EtcdMessages", "HTTP", "Host", "Keyspace", "LocalStore", "ReplicaCore", "Store", "WebTokens", asn1, crypto, nioCore, nioPosix, x509],
     ],
     "Kubernetes/Model": [
         "ClusterMutants": [],
@@ -161,14 +159,8 @@ let layers: KeyValuePairs<String, KeyValuePairs<String, [Target.Dependency]>> = 
     ],
     "Kubernetes/Access": [
         "Identity": ["Basics", "Documents", "Objects", "Views"],
-        "Tokens": [
-            "Basics", "Documents", "Identity", "Kinds", "ObjectCache", "Objects", "Pipeline",
-            "Views", crypto,
-        ],
-        "SignIn": [
-            "Basics", "CEL", "ConfigFiles", "Documents", "HTTP", "Host", "Identity", "Objects",
-            "Streams", crypto, cryptoExtras, logging, nioCore, nioPosix, nioSSL,
-        ],
+        "Tokens": ["Basics", "Documents", "Identity", "Kinds", "ObjectCache", "Objects", "Pipeline", "Views", "WebTokens", crypto],
+        "SignIn": ["Basics", "CEL", "ConfigFiles", "Documents", "HTTP", "Host", "Identity", "Objects", "Streams", "WebTokens", crypto, logging, nioCore, nioPosix, nioSSL],
         "RBAC": [
             "Basics", "Documents", "Identity", "Kinds", "ObjectCache", "Objects", "PKI", "Pipeline",
             "PodRules", "Store", "Tokens", "Views",
@@ -488,6 +480,7 @@ let tests: KeyValuePairs<String, [Target.Dependency]> = [
     "StoreJudgement": ["Basics", "Keyspace", "Simulator", "Store", "StoreJudgement"],
     "Streams": ["Basics", "HTTP", "PKI", "Streams", nioCore, nioPosix],
     "TimeZones": ["Basics", "Host", "TimeZones"],
+    "WebTokens": ["Basics", "Documents", "WebTokens"],
     "WriteAheadLog": ["Basics", "Raft", "WriteAheadLog"],
 ]
 
@@ -709,6 +702,7 @@ let package = Package(
         .package(url: "https://github.com/apple/swift-collections.git", from: "1.6.0"),
         .package(url: "https://github.com/apple/swift-system.git", from: "1.8.0"),
         .package(url: "https://github.com/swiftlang/swift-subprocess.git", from: "1.0.2", traits: []),
+        .package(url: "https://github.com/vapor/jwt-kit.git", from: "5.7.1"),
     ],
     targets: cTargets + libraryTargets + tools + fuzzers + testTargets
 )

@@ -7,7 +7,7 @@ from pathlib import Path
 # C modules contain no Swift, so they are not listed.
 FOLDERS = {
     "Support": "Basics Host Documents ConfigFiles Disks BuiltInFiles TimeZones RE2 HTTP Streams "
-               "PKI",
+               "PKI WebTokens",
     "Storage": "Store RemoteStore LocalStore Raft LMDB WriteAheadLog Keyspace ReplicaCore Replica "
                "Backup",
     "Etcd": "Bolt EtcdMessages EtcdAPI",
@@ -32,7 +32,7 @@ FOLDERS = {
 LAYERS = [
     "Basics RE2 ClusterMutants",
     "Host Documents Store Raft LMDB Bolt HTTP PKI",
-    "ConfigFiles Disks WireMessages BuiltInFiles",
+    "ConfigFiles Disks WireMessages BuiltInFiles WebTokens",
     "TimeZones",
     "WriteAheadLog Keyspace EtcdMessages Streams Views",
     "ReplicaCore Backup RemoteStore",

@@ -2,6 +2,7 @@ public import Basics
 import Documents
 public import Keyspace
 import SwiftASN1
+import WebTokens
 import X509
 
 /// etcd's `--auth-token jwt,…`: tokens that say whose they are, until when they are good, and the
@@ -15,33 +16,42 @@ public struct JWTMint: TokenMint {
 
     public static let lifeSeconds: UInt64 = 300
 
-    private let algorithm: JWTAlgorithm
-    private let sign: JWTAlgorithm.Sign?
-    private let verify: JWTAlgorithm.Verify
+    /// Nil on a member that only verifies.
+    private let signer: WebKey?
+    private let verifier: WebKey
     private let lifeSeconds: UInt64
-    private let head: String
 
     /// - Parameter method: The name of a signing method, such as `ES256`.
     public init(
         method: String, privatePEM: String?, publicPEM: String?, lifeSeconds: UInt64 = lifeSeconds
     ) throws(Failure) {
-        guard let algorithm = JWTAlgorithm(rawValue: method) else {
-            let all = JWTAlgorithm.allCases.map(\.rawValue).joined(separator: ", ")
+        guard let algorithm = WebKey.Algorithm(rawValue: method) else {
+            let all = WebKey.Algorithm.allCases.map(\.rawValue).joined(separator: ", ")
             throw Failure(description: "sign-method \(method) is none of \(all)")
         }
         if algorithm.isSymmetric, (privatePEM ?? publicPEM ?? "").isEmpty {
             throw Failure(description: "sign-method \(method) needs a secret in priv-key")
         }
-        self.algorithm = algorithm
         self.lifeSeconds = lifeSeconds
+        let own: WebKey?
+        let other: WebKey?
         do {
-            (sign, verify) = try algorithm.operations(
-                privatePEM: privatePEM,
-                publicPEM: algorithm.isSymmetric ? publicPEM : try publicPEM.map(Self.publicKey))
+            // Of a shared secret, either copy is enough.
+            own = try (algorithm.isSymmetric ? privatePEM ?? publicPEM : privatePEM).map {
+                try WebKey(algorithm, privateKey: $0)
+            }
+            other = try (algorithm.isSymmetric ? nil : publicPEM).map {
+                try WebKey(algorithm, publicKey: try Self.publicKey(in: $0))
+            }
         } catch {
             throw Failure(description: "the keys do not do for \(method): \(error)")
         }
-        head = Self.part(#"{"alg":"\#(method)","typ":"JWT"}"#)
+        guard let verifier: WebKey = other ?? own else {
+            throw Failure(
+                description:
+                    "the keys do not do for \(method): neither pub-key nor priv-key is given")
+        }
+        (signer, self.verifier) = (own, verifier)
     }
 
     /// As in etcd, a certificate may stand for its public key.
@@ -53,68 +63,23 @@ public struct JWTMint: TokenMint {
     }
 
     public func issue(for user: Bytes, _ auth: AuthState, now: UInt64) -> String? {
-        guard let sign, auth.isEnabled, auth.users[user] != nil else { return nil }
+        guard let signer, auth.isEnabled, auth.users[user] != nil else { return nil }
         var claims = JSONObject()
         claims["exp"] = .integer(Int64(now + lifeSeconds))
         claims["revision"] = .integer(Int64(auth.revision))
         claims["username"] = .string(String(decoding: user, as: UTF8.self))
-        let text =
-            head + "." + Self.part(String(decoding: JSON.object(claims).bytes(), as: UTF8.self))
-        guard let signature = try? sign(Bytes(text.utf8)) else { return nil }
-        return text + "." + Self.base64(signature)
+        return try? signer.sign(JSON.object(claims).bytes(), header: ["typ": "JWT"])
     }
 
     public func read(
         _ token: String, _ auth: AuthState, isKnown: Bool, now: UInt64
     ) throws(StoreError) -> TokenReading {
-        let parts = token.split(separator: ".", omittingEmptySubsequences: false)
-        guard parts.count == 3, let head = Self.object(parts[0]),
-            // The method is the server's to choose: a token that names another one, or none, is no
-            // token.
-            head["alg"]?.stringValue == algorithm.rawValue,
-            let signature = Self.bytes(parts[2]),
-            verify(signature, Bytes((parts[0] + "." + parts[1]).utf8)),
-            let claims = Self.object(parts[1]),
-            let ends = claims["exp"]?.intValue, ends > Int64(now),
-            let user = claims["username"]?.stringValue,
-            let revision = claims["revision"]?.intValue, revision >= 0
+        guard let token = WebToken(token), verifier.hasSigned(token),
+            let ends = token.claims["exp"]?.intValue, ends > Int64(now),
+            let user = token.claims["username"]?.stringValue,
+            let revision = token.claims["revision"]?.intValue, revision >= 0
         else { throw .invalidAuthToken }
         guard revision >= Int64(auth.revision) else { throw .authRevisionOld }
         return TokenReading(user: Bytes(user.utf8), ends: UInt64(ends))
-    }
-
-    private static func part(_ text: String) -> String { base64(Bytes(text.utf8)) }
-
-    /// Base64 for URLs, without padding (RFC 7515, 2).
-    private static func base64(_ bytes: Bytes) -> String {
-        String(
-            Base64.encode(bytes).compactMap { character -> Character? in
-                switch character {
-                case "+": "-"
-                case "/": "_"
-                case "=": nil
-                default: character
-                }
-            })
-    }
-
-    private static func bytes(_ text: Substring) -> Bytes? {
-        var plain = String(
-            text.map { character -> Character in
-                switch character {
-                case "-": "+"
-                case "_": "/"
-                default: character
-                }
-            })
-        plain += String(repeating: "=", count: (4 - plain.utf8.count % 4) % 4)
-        return try? Base64.decode(plain).get()
-    }
-
-    private static func object(_ text: Substring) -> JSONObject? {
-        guard let bytes = bytes(text), case .object(let object)? = try? JSON.parse(bytes) else {
-            return nil
-        }
-        return object
     }
 }

@@ -1,6 +1,7 @@
 import Basics
 import Documents
 import Logging
+import WebTokens
 
 /// An OpenID Connect provider: its endpoints and its current keys.
 ///
@@ -13,7 +14,7 @@ final class Provider: Sendable {
     }
 
     struct Published {
-        let keys: [WebKey]
+        let keys: [PublishedKey]
         let authorizationURL: String?
         let tokenServer: RemoteServer?
         /// Whether the token endpoint wants a client's secret in the form.
@@ -43,7 +44,7 @@ final class Provider: Sendable {
 
     /// Asks the provider again if no known key fits, because it may have begun to use a new one.
     func verify(_ token: WebToken) async throws(SignInFailure) {
-        let known: [WebKey] = published?.keys ?? []
+        let known: [PublishedKey] = published?.keys ?? []
         if known.contains(where: { $0.hasSigned(token) }) { return }
         await refresh().value
         if published?.keys.contains(where: { $0.hasSigned(token) }) == true { return }
@@ -98,7 +99,7 @@ final class Provider: Sendable {
         guard let keys = set["keys"]?.arrayValue else { throw SignInFailure("it lists no keys") }
         let methods: [JSON] = document["token_endpoint_auth_methods_supported"]?.elements ?? []
         return Published(
-            keys: keys.prefix(256).compactMap(WebKey.init),
+            keys: keys.prefix(256).compactMap(PublishedKey.init),
             authorizationURL: try? server(document["authorization_endpoint"]?.stringValue).url,
             tokenServer: try? server(document["token_endpoint"]?.stringValue),
             takesSecretInForm: methods.contains("client_secret_post")

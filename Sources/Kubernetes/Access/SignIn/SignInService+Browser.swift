@@ -3,6 +3,7 @@ package import Documents
 import HTTP
 import Logging
 package import Objects
+import WebTokens
 
 /// The server's part of a browser's authorization code flow with PKCE. It keeps no state, so each
 /// step may reach another server.

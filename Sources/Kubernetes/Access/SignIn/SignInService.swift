@@ -4,6 +4,7 @@ import HTTP
 public import Identity
 package import Logging
 public import Objects
+import WebTokens
 
 /// The identity providers and webhooks of one API server. See docs/reference/access.md.
 public final class SignInService: ExternalAccess {
@@ -33,13 +34,13 @@ public final class SignInService: ExternalAccess {
         self.ownIssuer = ownIssuer
         self.log = Logger(lines: ThrottledLog(log).line)
         let named: [String] = flags.list("oidc-signing-algs")
-        guard named.allSatisfy(WebToken.algorithms.contains) else {
-            let all: String = WebToken.algorithms.joined(separator: ", ")
+        guard named.allSatisfy(PublishedKey.algorithms.contains) else {
+            let all: String = PublishedKey.algorithms.joined(separator: ", ")
             throw flags["oidc-signing-algs"].fault("may name \(all)")
         }
         algorithms =
             !flags["oidc-issuer-url"].exists
-            ? WebToken.algorithms : named.isEmpty ? ["RS256"] : named
+            ? PublishedKey.algorithms : named.isEmpty ? ["RS256"] : named
         let anonymous: Setting = flags["anonymous-auth"]
         anonymousFlag = anonymous.exists ? try anonymous.choice("true", "false") == "true" : nil
         let prefix: String = "authentication-token-webhook-"

@@ -6,6 +6,7 @@ import Kinds
 public import ObjectCache
 public import Objects
 import Views
+import WebTokens
 
 /// A token of the form `ID.SECRET` with which a kubelet first signs in. It is kept in the Secret
 /// `kube-system/bootstrap-token-ID`.
@@ -59,10 +60,8 @@ public struct BootstrapToken: Sendable {
     /// not sign now.
     public func signature(of text: String, now: WallTime) -> String? {
         guard allows("signing", now: now) else { return nil }
-        let header: String = TokenKey.encode(Bytes("{\"alg\":\"HS256\",\"kid\":\"\(id)\"}".utf8))
-        let signed = Bytes("\(header).\(TokenKey.encode(Bytes(text.utf8)))".utf8)
-        let code = HMAC<SHA256>.authenticationCode(for: signed, using: SymmetricKey(data: key))
-        return header + ".." + TokenKey.encode(Bytes(code))
+        return try? WebKey(.hs256, privateKey: fields["token-secret"] ?? "")
+            .sign(Bytes(text.utf8), header: ["kid": .string(id)], isDetached: true)
     }
 
     private var key: Bytes { Bytes((fields["token-secret"] ?? "").utf8) }
