@@ -112,7 +112,11 @@ let layers: KeyValuePairs<String, KeyValuePairs<String, [Target.Dependency]>> = 
     "Etcd": [
         "Bolt": ["Basics"],
         "EtcdMessages": ["Basics", "Documents", "Store"],
-        "EtcdAPI": ["Basics", "Bolt", "CCrypt", "Documents", "EtcdMessages", "HTTP", "Host", "Keyspace", "LocalStore", "ReplicaCore", "Store", "WebTokens", asn1, crypto, nioCore, nioPosix, x509],
+        "EtcdAPI": [
+            "Basics", "Bolt", "CCrypt", "Documents", "EtcdMessages", "HTTP", "Host", "Keyspace",
+            "LocalStore", "ReplicaCore", "Store", "WebTokens", asn1, crypto, nioCore, nioPosix,
+            x509,
+        ],
     ],
     "Kubernetes/Model": [
         "ClusterMutants": [],
@@ -159,8 +163,14 @@ let layers: KeyValuePairs<String, KeyValuePairs<String, [Target.Dependency]>> = 
     ],
     "Kubernetes/Access": [
         "Identity": ["Basics", "Documents", "Objects", "Views"],
-        "Tokens": ["Basics", "Documents", "Identity", "Kinds", "ObjectCache", "Objects", "Pipeline", "Views", "WebTokens", crypto],
-        "SignIn": ["Basics", "CEL", "ConfigFiles", "Documents", "HTTP", "Host", "Identity", "Objects", "Streams", "WebTokens", crypto, logging, nioCore, nioPosix, nioSSL],
+        "Tokens": [
+            "Basics", "Documents", "Identity", "Kinds", "ObjectCache", "Objects", "Pipeline",
+            "Views", "WebTokens", crypto,
+        ],
+        "SignIn": [
+            "Basics", "CEL", "ConfigFiles", "Documents", "HTTP", "Host", "Identity", "Objects",
+            "Streams", "WebTokens", crypto, logging, nioCore, nioPosix, nioSSL,
+        ],
         "RBAC": [
             "Basics", "Documents", "Identity", "Kinds", "ObjectCache", "Objects", "PKI", "Pipeline",
             "PodRules", "Store", "Tokens", "Views",
@@ -170,6 +180,7 @@ let layers: KeyValuePairs<String, KeyValuePairs<String, [Target.Dependency]>> = 
         "Fairness": [
             "Basics", "Documents", "Identity", "Kinds", "ObjectCache", "Objects", "Views",
         ],
+        "KubernetesClient": ["Basics", "Documents", "HTTP", "Streams", nioCore],
         "GateCalls": [
             "Basics", "Documents", "EtcdMessages", "HTTP", "Kinds", "ObjectCache", "Objects",
             "RemoteStore", "Store", nioCore,
@@ -280,9 +291,9 @@ let layers: KeyValuePairs<String, KeyValuePairs<String, [Target.Dependency]>> = 
         ],
         "NodeAgent": [
             "AgentCore", "Basics", "CMartlet", "CNode", "CSI", "Devices", "Disks", "Documents",
-            "DriverClient", "GateCalls", "HTTP", "Host", "HostState", "Kinds", "ObjectCache",
-            "Objects", "PodRules", "PodRuntime", "Reconciling", "Resources", "Store", "Streams",
-            "Views", "Volumes", crypto, logging, nioCore, nioPosix,
+            "DriverClient", "GateCalls", "HTTP", "Host", "HostState", "Kinds", "KubernetesClient",
+            "ObjectCache", "Objects", "PodRules", "PodRuntime", "Reconciling", "Resources", "Store",
+            "Streams", "Views", "Volumes", crypto, logging, nioCore, nioPosix,
         ],
     ],
     "Sandbox": [
@@ -323,12 +334,17 @@ let layers: KeyValuePairs<String, KeyValuePairs<String, [Target.Dependency]>> = 
         ],
         "Joining": [
             "AddressRecords", "Addresses", "Basics", "CMartlet", "CRI", "Documents", "Encryption",
-            "GateCalls", "GatewayKinds", "HTTP", "Host", "Identity", "Kinds", "LocalStore",
-            "ObjectCache", "Objects", "PKI", "Pipeline", "PluginSettings", "RemoteStore",
-            "ReplicaCore", "ServiceProxy", "Settings", "Store", "Supervisor", "Tokens", "Views",
-            asn1, crypto, logging, nioCore, nioPosix, x509,
+            "GateCalls", "GatewayKinds", "HTTP", "Host", "Identity", "Kinds", "KubernetesClient",
+            "LocalStore", "ObjectCache", "Objects", "PKI", "Pipeline", "PluginSettings",
+            "RemoteStore", "ReplicaCore", "ServiceProxy", "Settings", "Store", "Supervisor",
+            "Tokens", "Views", asn1, crypto, logging, nioCore, nioPosix, x509,
         ],
-        "Recovery": ["APIServer", "AgentCore", "Backup", "Basics", "Disks", "Documents", "Encryption", "EtcdAPI", "HTTP", "Host", "Identity", "Joining", "Journal", "Keyspace", "Kinds", "Migration", "Objects", "PodRuntime", "Raft", "Replica", "ReplicaCore", "Resources", "Settings", "Store", "Supervisor", "WriteAheadLog", logging, nioCore, nioPosix],
+        "Recovery": [
+            "APIServer", "AgentCore", "Backup", "Basics", "Disks", "Documents", "Encryption",
+            "EtcdAPI", "HTTP", "Host", "Identity", "Joining", "Journal", "Keyspace", "Kinds",
+            "Migration", "Objects", "PodRuntime", "Raft", "Replica", "ReplicaCore", "Resources",
+            "Settings", "Store", "Supervisor", "WriteAheadLog", logging, nioCore, nioPosix,
+        ],
         "ManifestFolder": [
             "Basics", "Documents", "HTTP", "History", "Host", "Joining", "Objects", "Settings",
             "Supervisor",
@@ -341,26 +357,28 @@ let layers: KeyValuePairs<String, KeyValuePairs<String, [Target.Dependency]>> = 
             "APIServer", "AddressRecords", "Addresses", "AgentCore", "Basics", "BuiltInFiles",
             "CMartlet", "CRI", "ClusterDNS", "ClusterView", "Controllers", "Dashboard", "Documents",
             "EtcdAPI", "EtcdMessages", "GateCalls", "HTTP", "History", "Host", "HostState",
-            "Housekeeping", "Identity", "Ingress", "Joining", "Keyspace", "Kinds", "LocalStore",
-            "ManifestFolder", "MartletPlugin", "NodeAgent", "NodeGate", "ObjectCache", "Objects",
-            "PKI", "Pipeline", "Planning", "PluginSettings", "PodRuntime", "ProcessRuntime", "RBAC",
-            "Reconciling", "Recovery", "RemoteStore", "Replica", "ReplicaCore", "Resources",
-            "Sandbox", "Scheduler", "ServiceProxy", "Settings", "SignIn", "Store", "Supervisor",
-            "Tokens", "Views", logging, nioCore, nioPosix,
+            "Housekeeping", "Identity", "Ingress", "Joining", "Keyspace", "Kinds",
+            "KubernetesClient", "LocalStore", "ManifestFolder", "MartletPlugin", "NodeAgent",
+            "NodeGate", "ObjectCache", "Objects", "PKI", "Pipeline", "Planning", "PluginSettings",
+            "PodRuntime", "ProcessRuntime", "RBAC", "Reconciling", "Recovery", "RemoteStore",
+            "Replica", "ReplicaCore", "Resources", "Sandbox", "Scheduler", "ServiceProxy",
+            "Settings", "SignIn", "Store", "Supervisor", "Tokens", "Views", logging, nioCore,
+            nioPosix,
         ],
         "Maintenance": [
-            "Basics", "CRI", "Documents", "HTTP", "Host", "Joining", "Keyspace", "Kinds", "Objects",
-            "PluginSettings", "PodRuntime", "Recovery", "RemoteStore", "Resources", "Server",
-            "ServiceProxy", "Settings", "Store", "Supervisor", "Views", nioCore, nioPosix,
+            "Basics", "CRI", "Documents", "HTTP", "Host", "Joining", "Keyspace", "Kinds",
+            "KubernetesClient", "Objects", "PluginSettings", "PodRuntime", "Recovery",
+            "RemoteStore", "Resources", "Server", "ServiceProxy", "Settings", "Store", "Supervisor",
+            "Views", nioCore, nioPosix,
         ],
         "CLI": [
             "APIServer", "AddressRecords", "AgentCore", "Backup", "Basics", "CMartlet",
             "ClusterDNS", "ConfigFiles", "Disks", "Documents", "EtcdAPI", "EtcdMessages", "HTTP",
-            "History", "Host", "Housekeeping", "Joining", "Keyspace", "Maintenance",
-            "ManifestFolder", "Objects", "PKI", "PluginSettings", "PodRuntime", "Recovery",
-            "RemoteStore", "Replica", "ReplicaCore", "Resources", "Sandbox", "Scheduler", "Server",
-            "ServiceProxy", "Settings", "SignIn", "Store", "Streams", "Supervisor", arguments,
-            logging, nioCore, nioPosix,
+            "History", "Host", "Housekeeping", "Joining", "Keyspace", "KubernetesClient",
+            "Maintenance", "ManifestFolder", "Objects", "PKI", "PluginSettings", "PodRuntime",
+            "Recovery", "RemoteStore", "Replica", "ReplicaCore", "Resources", "Sandbox",
+            "Scheduler", "Server", "ServiceProxy", "Settings", "SignIn", "Store", "Streams",
+            "Supervisor", arguments, logging, nioCore, nioPosix,
         ],
     ],
 ]
@@ -434,6 +452,7 @@ let tests: KeyValuePairs<String, [Target.Dependency]> = [
     "Joining": ["Basics", "Host", "Joining", "PKI", "Settings", "Supervisor", "TestSupport"],
     "Keyspace": ["Basics", "Disks", "Host", "Keyspace", "LMDB", "Store", "TestSupport"],
     "Kinds": ["Basics", "Documents", "Kinds", "Objects", "PodRules", "Views"],
+    "KubernetesClient": ["Basics", "Documents", "HTTP", "KubernetesClient", nioCore, nioPosix],
     "LMDB": ["Basics", "LMDB"],
     "ManifestFolder": ["Basics", "Host", "ManifestFolder", "Settings"],
     "MartletStore": ["Basics", "Host", "MartletStore", "PKI", "TestSupport"],
@@ -701,7 +720,8 @@ let package = Package(
         .package(url: "https://github.com/apple/swift-log.git", from: "1.16.0"),
         .package(url: "https://github.com/apple/swift-collections.git", from: "1.6.0"),
         .package(url: "https://github.com/apple/swift-system.git", from: "1.8.0"),
-        .package(url: "https://github.com/swiftlang/swift-subprocess.git", from: "1.0.2", traits: []),
+        .package(
+            url: "https://github.com/swiftlang/swift-subprocess.git", from: "1.0.2", traits: []),
         .package(url: "https://github.com/vapor/jwt-kit.git", from: "5.7.1"),
     ],
     targets: cTargets + libraryTargets + tools + fuzzers + testTargets

@@ -20,7 +20,8 @@ struct WebKeyTests {
         let payload = Bytes(#"{"a":1}"#.utf8)
         #expect(try key.sign(payload, header: ["kid": "abcdef"]) == "\(head).\(body).\(code)")
         #expect(
-            try key.sign(payload, header: ["kid": "abcdef"], isDetached: true) == "\(head)..\(code)")
+            try key.sign(payload, header: ["kid": "abcdef"], isDetached: true) == "\(head)..\(code)"
+        )
     }
 
     @Test func `A published key verifies its own signature, whole, and cannot sign`() throws {
@@ -37,7 +38,8 @@ struct WebKeyTests {
 
     @Test func `A published key serves only the algorithm and use that it names`() {
         #expect(
-            WebKey.Algorithm.allCases.filter { WebKey($0, published: published) != nil } == [.es256])
+            WebKey.Algorithm.allCases.filter { WebKey($0, published: published) != nil } == [.es256]
+        )
         for (name, value) in [("use", "enc"), ("alg", "ES384"), ("x", ""), ("y", "AAAA")] {
             var json = published
             json[name] = .string(value)

@@ -67,7 +67,8 @@ struct Campaign: Sendable {
         let words: [String] =
             ["--worker", "--first-seed", "\(seeds.lowerBound)", "--seeds", "\(seeds.count)"]
             + arguments + (keepsGoing ? ["--keep-going"] : [])
-        let ended: HostProgram.Result? = try? await HostProgram.run("/proc/self/exe", words, within: .seconds(30 * 24 * 3_600))
+        let ended: HostProgram.Result? = try? await HostProgram.run(
+            "/proc/self/exe", words, within: .seconds(30 * 24 * 3_600))
         var result = Result()
         var next: UInt64 = seeds.lowerBound
         for line in (ended?.output ?? []).split(separator: 0x0a).map({

@@ -16,7 +16,7 @@ FOLDERS = {
     "Kubernetes/Writes": "FieldManagement Journal Pipeline Admission DynamicAdmission "
                          "CustomResources Rewinding History",
     "Kubernetes/Access": "Identity Tokens SignIn RBAC Audit Encryption Fairness GateCalls "
-                         "NodeGate",
+                         "NodeGate KubernetesClient",
     "Kubernetes/PluginKit": "ObjectCache HostState PluginSettings AddressRecords ClusterView "
                             "Reconciling",
     "Plugins": "APIServer Controllers Scheduler ServiceProxy ClusterDNS Ingress Addresses "
@@ -35,7 +35,7 @@ LAYERS = [
     "ConfigFiles Disks WireMessages BuiltInFiles WebTokens",
     "TimeZones",
     "WriteAheadLog Keyspace EtcdMessages Streams Views",
-    "ReplicaCore Backup RemoteStore",
+    "ReplicaCore Backup RemoteStore KubernetesClient",
     "Replica",
     "LocalStore",
     "EtcdAPI Objects",

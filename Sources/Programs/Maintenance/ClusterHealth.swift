@@ -4,6 +4,7 @@ import HTTP
 import Host
 import Joining
 import Kinds
+import KubernetesClient
 import NIOCore
 import NIOPosix
 import Objects
@@ -158,14 +159,10 @@ package struct ClusterHealth {
 
     private func api() async throws -> String {
         let client = try await AdminClient(directory, user: "kubernetes-admin")
-        let connection: HTTPClientConnection = client.connection
-        let timer = connection.eventLoop.scheduleTask(in: .seconds(15)) { connection.close() }
-        defer {
-            timer.cancel()
-            connection.close()
-        }
-        let response: HTTPClientResponse = try await connection.request(
-            HTTPClientRequest(target: "/readyz"), body: [], bodyBytesMax: 1 << 20)
+        defer { client.connection.close() }
+        let api = KubernetesClient(client.connection, within: .seconds(15))
+        let response: HTTPClientResponse = try await api.send(
+            HTTPClientRequest(target: "/readyz"), [])
         guard response.status != 200 else { return "ready" }
         // Several checks may fail for one cause, which follows the check's name.
         var causes: Set<Substring> = []

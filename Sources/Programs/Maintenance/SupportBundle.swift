@@ -77,7 +77,8 @@ package struct SupportBundle {
             try Files.write(bytes, to: "\(scratch)/martlet-support/\(name)")
         }
         let result: HostProgram.Result = try HostProgram.runBlocking(
-            "tar", ["-czf", scratch + "/bundle", "-C", scratch, "martlet-support"], within: .seconds(600))
+            "tar", ["-czf", scratch + "/bundle", "-C", scratch, "martlet-support"],
+            within: .seconds(600))
         guard result.status == 0 else { throw CommandError(result.errorText) }
         Files.setMode(scratch + "/bundle", 0o600)
         try Files.rename(scratch + "/bundle", to: path)

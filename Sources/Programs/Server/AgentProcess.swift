@@ -8,6 +8,7 @@ import HTTP
 import Host
 import Joining
 import Kinds
+import KubernetesClient
 package import Logging
 import NIOCore
 import NIOPosix
@@ -75,7 +76,7 @@ package struct AgentProcess {
         configuration.clusterDNS = network.nameserver(kubernetes)
         configuration.servedPorts = network.servedPorts(layout, joined, kubernetes)
         configuration.awaitsPolicies = policyRequirement()
-        configuration.api = APIClient(endpoints: { servers.endpoints }, tls: tls, channel: channel)
+        configuration.api = KubernetesClient(sharing: channel, tls: tls) { servers.endpoints }
         if let membership { configuration.register = { await membership.register() } }
         configuration.settings = try NodeSettings(arguments: kubernetes.kubeletArguments)
         configuration.port = try kubeletPort(

@@ -18,7 +18,9 @@ package struct WebKey: Sendable {
         package var isSymmetric: Bool { rawValue.hasPrefix("HS") }
 
         var hashBits: Int { Int(rawValue.suffix(3)) ?? 512 }
-        var digest: DigestAlgorithm { hashBits == 256 ? .sha256 : hashBits == 384 ? .sha384 : .sha512 }
+        var digest: DigestAlgorithm {
+            hashBits == 256 ? .sha256 : hashBits == 384 ? .sha384 : .sha512
+        }
     }
 
     package let algorithm: Algorithm

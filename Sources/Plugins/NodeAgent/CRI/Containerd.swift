@@ -51,7 +51,8 @@ public final class Containerd: Sendable {
         network: PodNetwork, mirrors: [RegistryMirror],
         onExit: @escaping @Sendable (String) -> Void
     ) async throws {
-        guard let program = HostProgram.find("containerd"), let plugins = Self.pluginDirectory else {
+        guard let program = HostProgram.find("containerd"), let plugins = Self.pluginDirectory
+        else {
             throw RuntimeError("RuntimeNotReady", Self.obstacle() ?? "cannot find containerd")
         }
         try files.write(network: network, plugins: plugins, mirrors: mirrors)

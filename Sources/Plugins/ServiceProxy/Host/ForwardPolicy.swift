@@ -27,7 +27,8 @@ public struct ForwardPolicy: Sendable {
         ]
         for match in matches where !lines.contains(where: { isOwn($0) && $0.contains(match) }) {
             let rule: String = "-A FORWARD \(match) -m comment --comment \(comment) -j ACCEPT"
-            try await iptables.run(NetworkTool.lockWait + rule.split(separator: " ").map(String.init))
+            try await iptables.run(
+                NetworkTool.lockWait + rule.split(separator: " ").map(String.init))
         }
     }
 
@@ -76,7 +77,8 @@ public struct ForwardPolicy: Sendable {
     }
 
     /// Nil where iptables is missing or does not work. A held lock says nothing about that.
-    private func listing() async throws(ProxyError) -> (iptables: NetworkTool, lines: [Substring])? {
+    private func listing() async throws(ProxyError) -> (iptables: NetworkTool, lines: [Substring])?
+    {
         guard let iptables = try? NetworkTool(host.family.iptables, package: "iptables") else {
             return nil
         }

@@ -27,7 +27,8 @@ public struct IptablesBackend: ProxyBackend {
 
     public func isIntact() async -> Bool {
         for (table, chain) in [("nat", "SERVICES"), ("filter", "REFUSE")] {
-            let check: [String] = NetworkTool.lockWait + ["-t", table, "-C", "OUTPUT", "-j", script.prefix + chain]
+            let check: [String] =
+                NetworkTool.lockWait + ["-t", table, "-C", "OUTPUT", "-j", script.prefix + chain]
             guard (try? await iptables.run(check)) != nil else { return false }
         }
         return await base.isIntact()

@@ -46,7 +46,8 @@ enum ImageArchive {
             throw CommandError("--from \(program): there is no such program in PATH")
         }
         let result: HostProgram.Result = try await HostProgram.run(
-            "sh", ["-c", "exec \"$@\" >\"$0\"", path, found, "save", image], within: HostProgram.bulkDeadline)
+            "sh", ["-c", "exec \"$@\" >\"$0\"", path, found, "save", image],
+            within: HostProgram.bulkDeadline)
         guard result.status == 0 else {
             throw CommandError("`\(program) save \(image)` failed: \(result.errorText)")
         }

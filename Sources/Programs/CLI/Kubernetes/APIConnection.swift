@@ -3,6 +3,7 @@ import Basics
 import Documents
 import HTTP
 import Host
+import KubernetesClient
 import NIOCore
 import NIOPosix
 import Settings
@@ -30,22 +31,18 @@ struct APIConnectionOptions: ParsableArguments {
     var asGroup: [String] = []
 }
 
-/// A client of the Kubernetes API port.
+/// The cluster that a kubeconfig names, with errors worded for the person at the terminal.
 struct APIConnection: Sendable {
     /// The server rejected the request, so it had no effect.
     struct Refusal: Error, CustomStringConvertible {
         let description: String
     }
 
-    private static let timeoutMilliseconds: UInt64 = 120_000
-
     /// From the flag or the context.
     let namespace: String?
     private let url: ServerURL
-    private let client: BackendClient
-    private let backend: Backend
-    private let tls: BackendTLS?
-    private var headers: HTTPHeaders
+    private let api: KubernetesClient
+    private let hasProxy: Bool
 
     /// Without a trailing slash.
     var server: String { "\(url.scheme)://\(url.authority)\(url.prefix)" }
@@ -56,7 +53,11 @@ struct APIConnection: Sendable {
         let group: any EventLoopGroup = MultiThreadedEventLoopGroup.singleton
         self.url = url
         namespace = options.namespace ?? config.namespace
-        if let proxy: ForwardProxy = try config.proxy() {
+        let client: BackendClient
+        let backend: Backend
+        let proxy: ForwardProxy? = try config.proxy()
+        hasProxy = proxy != nil
+        if let proxy {
             client = BackendClient(group: group) { _ in
                 try await proxy.connect(to: url, group: group)
             }
@@ -67,45 +68,42 @@ struct APIConnection: Sendable {
             backend = .address(host: url.host, port: url.port)
         }
         let credentials = try await config.credentials(token: options.token)
-        tls = credentials.tls
-        headers = options.token == nil ? config.impersonation : [:]
+        var headers: HTTPHeaders = options.token == nil ? config.impersonation : [:]
         if let value: String = credentials.authorization { headers.set("authorization", value) }
         headers.set("user-agent", "martlet/" + MartletVersion.text)
         if let user: String = options.asUser { headers.set("impersonate-user", user) }
         if !options.asGroup.isEmpty { headers.remove("impersonate-group") }
         for group in options.asGroup { headers.add("impersonate-group", group) }
+        api = KubernetesClient(client, to: backend, tls: credentials.tls, within: .seconds(120)) {
+            [headers] request in
+            var all: HTTPHeaders = headers
+            if let type: String = request.headers["content-type"] { all.set("content-type", type) }
+            return HTTPClientRequest(
+                method: request.method, target: url.prefix + request.target, headers: all,
+                authority: url.authority)
+        }
     }
 
-    /// Each call has its own connection, so none is ever sent twice.
+    /// No call is ever sent twice.
     func call(
         _ method: String, _ path: String, _ query: [String: String] = [:], body: Bytes = []
     ) async throws -> JSON {
         let pairs: [String] = query.map { "\($0.key)=\(PercentCoding.encode($0.value))" }.sorted()
-        let request = HTTPClientRequest(
-            method: method, target: url.prefix + path + "?" + pairs.joined(separator: "&"),
-            headers: headers, authority: url.authority)
-        let response: HTTPClientResponse
         do {
-            response = try await withTimeout(milliseconds: Self.timeoutMilliseconds) {
-                let answer: BackendResponse = try await client.open(
-                    request, body: body, to: backend, tls: tls)
-                defer { answer.body.close() }
-                return try await answer.collect(bytesMax: 1 << 30)
+            return try await api.call(method, path + "?" + pairs.joined(separator: "&"), body: body)
+        } catch let refusal as KubernetesClient.Refusal {
+            var message: String = refusal.description
+            if refusal.status == 404, refusal.body.path("details", "name") == nil {
+                message = "\(server) does not serve \(path): it is disabled, or this is not Martlet"
             }
+            if refusal.status >= 500 { throw CommandError(ChangeText.printable(message)) }
+            throw Refusal(description: ChangeText.printable(message))
         } catch {
-            if case .address = backend, "\(error)".lowercased().contains("connection refused") {
+            if !hasProxy, "\(error)".lowercased().contains("connection refused") {
                 throw CommandError(
                     "no cluster is running at \(server); start it with `martlet start`")
             }
             throw CommandError("no response from \(server): \(error)")
         }
-        let json: JSON? = try? JSON.parse(response.body)
-        if response.status < 300, let json { return json }
-        var message: String = json?["message"]?.stringValue ?? "HTTP status \(response.status)"
-        if response.status == 404, json?.path("details", "name") == nil {
-            message = "\(server) does not serve \(path): it is disabled, or this is not Martlet"
-        }
-        if response.status >= 500 { throw CommandError(ChangeText.printable(message)) }
-        throw Refusal(description: ChangeText.printable(message))
     }
 }

@@ -2,13 +2,14 @@ import Basics
 package import Documents
 package import HTTP
 import Host
+import KubernetesClient
 import NIOCore
 import NIOPosix
 import PKI
 package import Settings
 import Supervisor
 
-/// Calls the Kubernetes API as an administrator, with the keys of a data directory.
+/// A connection to the Kubernetes API as an administrator, with the keys of a data directory.
 package struct AdminClient: Sendable {
     package let connection: HTTPClientConnection
 
@@ -42,25 +43,21 @@ package struct AdminClient: Sendable {
     }
 
     private static func isInService(_ connection: HTTPClientConnection) async -> Bool {
-        let timer = connection.eventLoop.scheduleTask(in: .seconds(5)) { connection.close() }
-        defer { timer.cancel() }
-        let response: HTTPClientResponse? = try? await connection.request(
-            HTTPClientRequest(target: "/healthz/etcd"), body: [], bodyBytesMax: 1 << 20)
-        return response?.status == 200
+        let client = KubernetesClient(connection, within: .seconds(5))
+        return (try? await client.send(HTTPClientRequest(target: "/healthz/etcd"), []))?.status
+            == 200
     }
 
     /// Nil for 404; any other refusal is an error with the server's message.
     package func call(
         _ method: String, _ target: String, type: String = "application/json", body: JSON? = nil
     ) async throws -> JSON? {
-        let timer = connection.eventLoop.scheduleTask(in: .seconds(60)) { connection.close() }
-        defer { timer.cancel() }
-        let response: HTTPClientResponse = try await connection.request(
-            HTTPClientRequest(method: method, target: target, headers: ["content-type": type]),
-            body: body?.bytes() ?? [], bodyBytesMax: 64 << 20)
-        let json: JSON? = try? JSON.parse(response.body)
-        if response.status < 300, let json { return json }
-        if response.status == 404, ["GET", "DELETE"].contains(method) { return nil }
-        throw CommandError(json?["message"]?.stringValue ?? "HTTP status \(response.status)")
+        do {
+            return try await KubernetesClient(connection, within: .seconds(60))
+                .call(method, target, type: type, body: body?.bytes() ?? [])
+        } catch let refusal as KubernetesClient.Refusal {
+            if refusal.status == 404, ["GET", "DELETE"].contains(method) { return nil }
+            throw CommandError(refusal.description)
+        }
     }
 }

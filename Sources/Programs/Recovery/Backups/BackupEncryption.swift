@@ -19,7 +19,7 @@ enum BackupEncryption {
     static func decrypt(_ file: String, identity: String, to target: String) throws {
         do {
             try age(
-["--decrypt", "--identity=-", "--output=\(target)", "--", file],
+                ["--decrypt", "--identity=-", "--output=\(target)", "--", file],
                 input: try Files.loadUTF8(identity))
         } catch {
             throw CommandError("cannot decrypt the backup with \(identity): \(error)")
@@ -63,7 +63,8 @@ enum BackupEncryption {
 
     private static func age(_ arguments: [String], input: Bytes = []) throws {
         try HostProgram.output(
-            "age", arguments, input: input, omitting: "age: report unexpected", within: HostProgram.bulkDeadline)
+            "age", arguments, input: input, omitting: "age: report unexpected",
+            within: HostProgram.bulkDeadline)
     }
 
     static func check(recipients: [String]) throws {

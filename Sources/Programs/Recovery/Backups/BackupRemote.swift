@@ -100,7 +100,8 @@ package struct BackupRemote: Sendable, Hashable, CustomStringConvertible {
             else { throw error }
             let flag: String = unsafe "--ca-cert=" + String(cString: value)
             let program: String = try HostProgram.require("rclone")
-            return try HostProgram.output("env", ["--unset=AWS_CA_BUNDLE", program, flag] + arguments, within: deadline)
+            return try HostProgram.output(
+                "env", ["--unset=AWS_CA_BUNDLE", program, flag] + arguments, within: deadline)
         }
     }
 

@@ -85,7 +85,8 @@ package struct ClusterRestore {
         let replicas: [String] = try Files.directories(in: directory.path)
             .filter { $0.hasPrefix("replica-") }.map { "\(directory.path)/\($0)" }
         for replica in replicas { try RestoreRoom.requireStoreRoom(in: replica) }
-        try HostProgram.output("sync", ["--file-system", directory.path] + replicas, within: HostProgram.bulkDeadline)
+        try HostProgram.output(
+            "sync", ["--file-system", directory.path] + replicas, within: HostProgram.bulkDeadline)
         Files.remove(listPath)
         try Files.syncFolder(of: listPath)
         Files.remove(scratch)

@@ -64,7 +64,8 @@ package struct PreparedFolders {
         for move in moves { try Files.moveVolume(move.name, from: move.from, to: path(move.into)) }
         for folder in linked {
             Files.remove(stagingPath(folder))
-            try HostProgram.output("sync", ["--file-system", path(folder)], within: HostProgram.bulkDeadline)
+            try HostProgram.output(
+                "sync", ["--file-system", path(folder)], within: HostProgram.bulkDeadline)
         }
     }
 

@@ -234,7 +234,8 @@ package enum RestoredVolumes {
             for omitted in try TreeUnpacker.unpack(archive.next, into: staging).values {
                 Logger.process.warning("the restored volume \(name): \(omitted.text)")
             }
-            try HostProgram.output("sync", ["--file-system", staging], within: HostProgram.bulkDeadline)
+            try HostProgram.output(
+                "sync", ["--file-system", staging], within: HostProgram.bulkDeadline)
             try Files.moveVolume(name, from: staging, to: storage)
             try Files.sync(directory: storage)
         }

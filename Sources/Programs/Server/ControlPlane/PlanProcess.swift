@@ -30,8 +30,9 @@ package enum PlanProcess {
             let input: Bytes = try await question()
             let ended: HostProgram.Result
             do {
-                ended = try await HostProgram.run("/proc/self/exe", arguments, input: input,
- within: .seconds(secondsMax + 10))
+                ended = try await HostProgram.run(
+                    "/proc/self/exe", arguments, input: input,
+                    within: .seconds(secondsMax + 10))
             } catch { throw .internalError("cannot run the plan: \(error)") }
             if ended.status == 0, let report = try? JSON.parse(ended.output) { return report }
             if ended.status == 128 + SIGALRM {

@@ -4,6 +4,7 @@ import DriverClient
 public import GateCalls
 import Host
 public import HostState
+public import KubernetesClient
 public import Logging
 import NIOCore
 import Objects
@@ -42,7 +43,7 @@ public final class NodeAgent: Sendable {
         /// Whether containers wait until the network process has their NetworkPolicy rules.
         public var awaitsPolicies: @Sendable () -> Bool = { false }
         /// For ServiceAccount tokens.
-        public var api: APIClient?
+        public var api: KubernetesClient?
         /// Nil writes statuses and the Lease as whole objects.
         public var gate: GateCaller?
         public var settings: NodeSettings = NodeSettings()

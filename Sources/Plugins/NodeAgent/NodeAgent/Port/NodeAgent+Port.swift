@@ -1,6 +1,7 @@
 import AgentCore
 public import Basics
 public import HTTP
+import KubernetesClient
 import PodRuntime
 
 /// Where the agent serves the kubelet's read-only paths over HTTPS.
@@ -68,7 +69,7 @@ extension NodeAgent {
         if let server = open?.server { Task { await server.stop() } }
     }
 
-    private func portHandler(_ port: KubeletPort, _ api: APIClient) -> any HTTPHandler {
+    private func portHandler(_ port: KubeletPort, _ api: KubernetesClient) -> any HTTPHandler {
         let access = PortAccess(nodeName: configuration.nodeName) { try await api.post($0, $1) }
         return AsyncHTTPHandler(bodyBytesMax: 0) { request, writer in
             do throws(PortAccess.Refusal) {
