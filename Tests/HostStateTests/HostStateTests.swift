@@ -67,12 +67,56 @@ struct HostStateTests {
         let listed = try file.replace(with: [one])
         _ = try file.append(
             [Event(kind: .put, keyValue: two), Event(kind: .delete, keyValue: one)], syncs: false)
-        #expect(file.read() == [two])
+        #expect(try file.read() == [two])
         let whole = try Files.read(file.path)
         for length in 0..<whole.count {
             try Files.write(Array(whole.prefix(length)) + [0xff, 0, 0, 0, 0, 0], to: file.path)
-            #expect(file.read() == (length < listed ? nil : [one]), "\(length)")
+            #expect(try file.read() == (length < listed ? nil : [one]), "\(length)")
         }
+    }
+
+    @Test func `A failed write keeps the old file or loses it, as the folder's owner chose`() throws
+    {
+        let folder = TemporaryDirectory()
+        defer { folder.remove() }
+        let (one, two) = (stored(.service, "one"), stored(.service, "two"))
+        for choice in [LastKnownFolder.FailedWrite.retry, .delete] {
+            let path = "\(folder.path)/\(choice)"
+            let kept = LastKnownFolder(path: path, failedWrite: choice, log: nil)
+            kept.replace("a", with: [one])
+            try kept.flush()
+            // Each failed write removes its temporary file, so the obstacle is the target itself.
+            Files.remove(path + "/a")
+            try Files.makeDirectories(path + "/a/obstacle")
+            kept.replace("a", with: [two])
+            try? kept.flush()
+            #expect(Files.exists(path + "/a") == (choice == .retry))
+            Files.remove(path + "/a")
+            if choice == .delete { kept.replace("a", with: [two]) }
+            try kept.flush()
+            #expect(try RangeFile(path: path + "/a").read() == [two])
+        }
+    }
+
+    @Test func `The files that an agent of 0.3 wrote still open`() throws {
+        let folder = TemporaryDirectory()
+        defer { folder.remove() }
+        let texts = [
+            "pod-a":
+                #"{"format":1,"pod":{"metadata":{"uid":"a"}},"revision":7,"needs":["read-1"]}"#,
+            "read-1": #"{"format":1,"values":[{"key":"aw==","value":"dg==","revision":5}]}"#,
+            "read-2": #"{"format":2,"values":[]}"#,
+        ]
+        for (name, text) in texts {
+            try Files.write(Bytes(text.utf8), to: "\(folder.path)/\(name)")
+        }
+        let kept = LastKnownFolder(path: folder.path, failedWrite: .retry, log: nil)
+        let pod = try #require(try kept.list("pod-a").flatMap { SavedPod($0) })
+        #expect(pod.json == ["metadata": ["uid": "a"]] && pod.revision == 7)
+        #expect(pod.needs == ["read-1"])
+        #expect(
+            try kept.list("read-1") == [KeyValue(Bytes("k".utf8), Bytes("v".utf8), revision: 5)])
+        #expect(try kept.list("read-2") == nil)
     }
 
     @Test func `Local endpoints follow the agent's records`() throws {

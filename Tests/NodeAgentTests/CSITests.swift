@@ -110,7 +110,7 @@ import WireMessages
         var entry = Publication(volume: mount.identity)
         entry.isAttached = true
         _ = try await call(.saveMount(entry, path: mount.target, owner: "p"))
-        let known = LastKnown(directory: node.directory + "/last-known")
+        let known = SavedPods(directory: node.directory + "/last-known")
         known.track("p")
         let access: ObjectAccess = node.host.access.remembering(in: known, for: "p")
         _ = try await call(.awaitAttachment(mount, trustsSaved: false), access: access)

@@ -67,7 +67,7 @@ final class UnreadableFilesTests {
     @Test func `What an unreadable saved pod may need is kept`() throws {
         try Files.write([], to: root + "/read-secret")
         try spoil("pod-a")
-        try LastKnown(directory: root).flush()
+        try SavedPods(directory: root).flush()
         #expect(try Files.entries(root) == ["pod-a", "read-secret"])
     }
 

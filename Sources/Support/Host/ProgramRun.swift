@@ -58,7 +58,8 @@ final class ProgramRun: TaskExecutor {
     /// Calls `done` once, at the latest a few seconds after the deadline. Call this or `wait` once.
     func start(_ done: @escaping @Sendable (End) -> Void) {
         // Any thread may cancel a source.
-        nonisolated(unsafe) let timer: any DispatchSourceTimer = DispatchSource.makeTimerSource(queue: Self.timers)
+        nonisolated(unsafe) let timer: any DispatchSourceTimer = DispatchSource.makeTimerSource(
+            queue: Self.timers)
         let milliseconds = Int(min(max(deadline.wholeMilliseconds, 0), 1 << 40))
         unsafe timer.schedule(
             deadline: .now() + .milliseconds(milliseconds), repeating: .seconds(Self.graceSeconds))

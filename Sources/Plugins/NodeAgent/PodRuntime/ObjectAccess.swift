@@ -19,7 +19,7 @@ package struct ObjectAccess: Sendable {
     package let store: any Store
     package let gate: GateCaller?
     package var log: Logger = .silent
-    private var memory: (known: LastKnown, uid: String)?
+    private var memory: (known: SavedPods, uid: String)?
 
     package init(store: any Store, gate: GateCaller? = nil, log: Logger = .silent) {
         self.gate = gate
@@ -40,7 +40,7 @@ package struct ObjectAccess: Sendable {
     }
 
     /// An access whose reads are kept for the pod, and are repeated while no server answers.
-    package func remembering(in known: LastKnown, for uid: String) -> ObjectAccess {
+    package func remembering(in known: SavedPods, for uid: String) -> ObjectAccess {
         var access: ObjectAccess = self
         access.memory = (known, uid)
         return access

@@ -1,4 +1,6 @@
 import Basics
+import Crypto
+import GatewayKinds
 import Kinds
 public import Logging
 import Objects
@@ -27,7 +29,7 @@ public final class LastKnownStore: Store {
     private static let away: StoreError = StoreError(.unavailable, "no server answers")
 
     private let remote: any Store
-    private let copies: RangeCopies
+    private let copies: LastKnownFolder
     private let nodes: [String: String]
     private let log: Logger
     private let state: Locked<State> = Locked(State())
@@ -38,7 +40,7 @@ public final class LastKnownStore: Store {
         self.remote = remote
         self.nodes = nodes
         self.log = log
-        copies = RangeCopies(folder: folder, log: log)
+        copies = LastKnownFolder(path: folder, failedWrite: .delete, log: log)
     }
 
     /// Looks for a server while none answers, and deletes unused copies while one does. Returns
@@ -75,14 +77,14 @@ public final class LastKnownStore: Store {
     }
 
     public func watch(_ request: WatchRequest) -> any WatchStream {
-        guard let name = RangeCopies.name(of: request.range) else { return remote.watch(request) }
+        guard let name = Self.name(of: request.range) else { return remote.watch(request) }
         let listed: Int64 = request.startRevision &- 1
         if listed == Self.diskRevision { return idleWatch(name) }
         state.withLock { $0.openWatches[name, default: 0] += 1 }
         let opened: MonotonicTime = .now()
         return TappedWatch(remote.watch(request)) { [self] events in
             guard state.withLock({ $0.listed[name] }) == listed else { return true }
-            copies.append(name, events)
+            copies.append(name, events, syncs: name == ResourceKind.networkPolicy.plural)
             return !copies.isLost(name) || MonotonicTime.now().milliseconds(since: opened) < 60_000
         } onEnd: { [self] in
             state.withLock { state in
@@ -92,13 +94,24 @@ public final class LastKnownStore: Store {
         }
     }
 
+    /// Nil for a range that is not kept: all but a whole kind and a single Secret or ConfigMap.
+    private static func name(of range: KeyRange) -> String? {
+        if range.end == .single {
+            guard let kind = ResourceKind.parse(key: range.start)?.kind,
+                kind == .secret || kind == .configMap
+            else { return nil }
+            return kind.singular + "-" + Bytes(SHA256.hash(data: range.start)).hex
+        }
+        return (Kinds.all + GatewayAPI.kinds).first { $0.prefix() == range }?.plural
+    }
+
     private var isAway: Bool { state.withLock { $0.isAway } }
 
     private var records: [String: [PodRecord]] { nodes.compactMapValues(PodRecord.read(in:)) }
 
     private func read(_ request: RangeRequest) async throws(StoreError) -> RangeResponse {
         let isPlain: Bool = request == RangeRequest(request.range, limit: request.limit)
-        let name: String? = isPlain ? RangeCopies.name(of: request.range) : nil
+        let name: String? = isPlain ? Self.name(of: request.range) : nil
         var failure: StoreError = Self.away
         // Without a copy on disk, the server is asked even if it seems to be down.
         if isAway, let name, !copies.has(name) { await probe() }

@@ -1,6 +1,6 @@
 import Basics
 import Glibc
-import Host
+package import Host
 package import Store
 
 /// The content of one key range on disk: a list, and the changes since then.
@@ -12,10 +12,18 @@ package struct RangeFile: Sendable {
 
     package init(path: String) { self.path = path }
 
-    /// Writes the list durably, and returns the size of the file.
+    /// Writes the list, and returns the size of the file. The new file is durable once its folder
+    /// is synced.
     package func replace(with keyValues: [KeyValue]) throws -> Int {
         let bytes: Bytes = Self.header + Self.frame(keyValues.map { ($0, true) })
-        try Files.replace(path, with: bytes, syncs: true)
+        let new: String = Files.folder(of: path) + "/.new"
+        do {
+            try Files.write(bytes, to: new, syncs: true)
+            try Files.rename(new, to: path)
+        } catch {
+            Files.remove(new)
+            throw error
+        }
         return bytes.count
     }
 
@@ -32,10 +40,10 @@ package struct RangeFile: Sendable {
         return bytes.count
     }
 
-    /// The keys in order, up to the last whole change. Nil without a whole list of this format.
-    package func read() -> [KeyValue]? {
-        guard let bytes = try? Files.read(path, bytesMax: .max), bytes.hasPrefix(Self.header)
-        else { return nil }
+    /// The keys in order, up to the last whole change. Nil without a whole list.
+    package func read() throws(FileError) -> [KeyValue]? {
+        let bytes: Bytes = try Files.read(path, bytesMax: .max)
+        guard bytes.hasPrefix(Self.header) else { return Self.keys(inJSON: bytes) }
         var reader = ByteReader(bytes, in: Self.header.count..<bytes.count)
         var content: [Bytes: KeyValue]?
         while let entries = try? Self.readFrame(&reader) {

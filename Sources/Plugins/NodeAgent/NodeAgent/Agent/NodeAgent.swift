@@ -83,7 +83,7 @@ public final class NodeAgent: Sendable {
     let metrics = AgentMetrics()
     /// The uids of the pods that mount the kubelet's `pods` folder.
     let volumeReaders: Locked<Set<String>> = Locked([])
-    let lastKnown: LastKnown
+    let lastKnown: SavedPods
     /// The run-once containers that earlier agents began to start, by their pod's uid.
     let begun: [String: Set<String>]
     /// The stops for a restart that earlier agents have begun, by pod uid and container id.
@@ -105,7 +105,8 @@ public final class NodeAgent: Sendable {
         events = AgentEvents(store: store, nodeName: configuration.nodeName)
         probes = ProbeRunner(runtime: runtime, group: runtime.host.group)
         try? Files.makeDirectories(configuration.directory)
-        lastKnown = LastKnown(directory: configuration.directory + Self.lastKnownFolder)
+        lastKnown = SavedPods(
+            directory: configuration.directory + Self.lastKnownFolder, log: configuration.log)
         var begun: [String: Set<String>] = [:]
         var stops: [String: [String: StopCause]] = [:]
         for uid in try Files.directories(in: runtime.host.directory + "/pods") {
@@ -183,9 +184,7 @@ public final class NodeAgent: Sendable {
                 }
                 group.addTask { await watcher.run() }
                 group.addTask { await self.followNode() }
-                group.addTask {
-                    await self.lastKnown.run(on: self.runtime.host, log: self.configuration.log)
-                }
+                group.addTask { await self.lastKnown.flushWhenCancelled() }
                 group.addTask { await self.mirrors.run() }
                 group.addTask { await self.addresses.run { self.knownPods.withLock { $0 } } }
                 group.addTask { await self.relievePressure() }
@@ -257,6 +256,6 @@ public final class NodeAgent: Sendable {
 
     /// Forgets the pods that are saved in a node's directory, while no agent runs there. Blocking.
     public static func forgetPods(directory: String) throws {
-        try LastKnown(directory: directory + lastKnownFolder).erase()
+        try SavedPods(directory: directory + lastKnownFolder).erase()
     }
 }

@@ -2,9 +2,10 @@ import AgentCore
 import Basics
 import Crypto
 package import Documents
+import HostState
 import Store
 
-extension LastKnown {
+extension SavedPods {
     /// How long a start waits for the store if it could do without.
     private static let patienceMilliseconds: UInt64 = 2_000
 

@@ -8,7 +8,7 @@ import PodRuntime
 import Store
 import Testing
 
-@Suite(.timeLimit(.minutes(2))) final class LastKnownTests {
+@Suite(.timeLimit(.minutes(2))) final class SavedPodsTests {
     private let directory = "/tmp/martlet-known-\(UInt64.random(in: .min ... .max))"
     private let store = FakeStore()
     private let secret = Object(
@@ -20,14 +20,14 @@ import Testing
 
     deinit { Files.remove(directory) }
 
-    private func read(_ known: LastKnown, for uid: String) async throws(StoreError) -> JSON? {
+    private func read(_ known: SavedPods, for uid: String) async throws(StoreError) -> JSON? {
         try await ObjectAccess(store: store).remembering(in: known, for: uid).get(secret.key)?.json
     }
 
     /// Two pods that have read the Secret.
-    private func filled() async throws -> LastKnown {
+    private func filled() async throws -> SavedPods {
         _ = await ObjectAccess(store: store).put(secret)
-        let known = LastKnown(directory: directory)
+        let known = SavedPods(directory: directory)
         for uid in ["a", "b"] {
             known.track(uid)
             known.save(PodBuilder.pod(uid, uid: uid))
@@ -41,7 +41,7 @@ import Testing
     func theNextAgentRepeatsTheLastAnswer(outage: FakeStore.Outage) async throws {
         _ = try await filled()
         store.state.withLock { $0.outage = outage }
-        let known = LastKnown(directory: directory)
+        let known = SavedPods(directory: directory)
         #expect(known.pods.map(\.json) == ["a", "b"].map { PodBuilder.pod($0, uid: $0).json })
         #expect(try await read(known, for: "a") == secret.json)
     }
@@ -90,7 +90,7 @@ import Testing
     @Test func damagedFilesAreDroppedWithWhatTheyNeeded() async throws {
         _ = try await filled()
         for name in ["pod-a", "pod-b", ".new"] { try Files.write([], to: directory + "/" + name) }
-        let known = LastKnown(directory: directory)
+        let known = SavedPods(directory: directory)
         try known.flush()
         #expect(try known.pods.isEmpty && Files.entries(directory).isEmpty)
     }
