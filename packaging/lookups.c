@@ -126,8 +126,12 @@ int __wrap_initgroups(const char *user, gid_t primary) {
     return setgroups(count, groups);
 }
 
-// A static program has no table of its symbols. The allocation metrics look for this one.
+// A static program has no table of its symbols. The allocation metrics look for the first of these.
+// Without the second, swift-subprocess would fork the whole process for each program.
 void *__wrap_dlsym(void *handle, const char *name) {
     (void)handle;
-    return strcmp(name, "mallctl") ? NULL : (void *)mallctl;
+    if (!strcmp(name, "mallctl")) return (void *)mallctl;
+    if (!strcmp(name, "posix_spawn_file_actions_addclosefrom_np"))
+        return (void *)posix_spawn_file_actions_addclosefrom_np;
+    return NULL;
 }

@@ -1,13 +1,16 @@
 """Packets to Services from pods, from the host and from another machine, in every proxy mode."""
 
+import fcntl
 import json
 import os
 import pathlib
 import re
+import shutil
 import signal
 import socket
 import ssl
 import subprocess
+import tempfile
 import unittest
 from socket import SOCK_DGRAM
 
@@ -227,6 +230,34 @@ class SlowStop(unittest.TestCase):
         os.kill(network, signal.SIGCONT)
         cluster.process.wait(timeout=30)
         self.assertNotIn("10.96.", Services.rules())
+
+
+class HeldLock(unittest.TestCase):
+    def test_a_held_xtables_lock_is_an_error_and_updates_go_on(self):
+        require_isolated_root()
+        # Only the legacy programs take the lock.
+        legacy = shutil.which("xtables-legacy-multi")
+        if not legacy or run([legacy, "iptables-save", "-t", "nat"], check=False).code:
+            self.skipTest("needs legacy iptables")
+        folder = pathlib.Path(self.enterContext(tempfile.TemporaryDirectory()))
+        for name in "iptables", "iptables-save", "iptables-restore":
+            (folder / name).symlink_to(legacy)
+        cluster = NetworkCluster(flags=["--proxy-mode", "iptables"])
+        self.addCleanup(cluster.close)
+        cluster.up(env={"PATH": f"{folder}:{os.environ['PATH']}",
+                        "XTABLES_LOCKFILE": str(folder / "lock")})
+        log = pathlib.Path(cluster.directory, "network", "network.log")
+
+        def has_rules(address):
+            return f" {address}/32 " in run([legacy, "iptables-save"]).out
+
+        with open(folder / "lock", "w") as lock:
+            fcntl.flock(lock, fcntl.LOCK_EX)
+            first = cluster.service("first", {"pod": "a"})["clusterIP"]
+            wait_for("the error", lambda: "holding the xtables lock" in log.read_text(), seconds=60)
+            self.assertFalse(has_rules(first))
+        second = cluster.service("second", {"pod": "a"})["clusterIP"]
+        wait_for("both Services", lambda: has_rules(first) and has_rules(second), seconds=60)
 
 
 class Iptables(Services):
