@@ -259,7 +259,11 @@ let layers: KeyValuePairs<String, KeyValuePairs<String, [Target.Dependency]>> = 
         ],
         "WireMessages": ["Basics", "Documents"],
         "CRIClient": ["Basics", "Documents", "HTTP", "WireMessages", nioCore],
-        "PodRuntime": ["AgentCore", "Basics", "BuiltInFiles", "CMartlet", "CNode", "COverlay", "CRIClient", "Documents", "GateCalls", "Host", "HostState", "Kinds", "Objects", "PluginSettings", "Resources", "Store", "Streams", "Views", crypto, logging, nioCore, nioPosix],
+        "PodRuntime": [
+            "AgentCore", "Basics", "BuiltInFiles", "CMartlet", "CNode", "COverlay", "CRIClient",
+            "Documents", "GateCalls", "Host", "HostState", "Kinds", "Objects", "PluginSettings",
+            "Resources", "Store", "Streams", "Views", crypto, logging, nioCore, nioPosix,
+        ],
         "Volumes": [
             "AgentCore", "Basics", "CMartlet", "CNode", "Documents", "Host", "Kinds", "ObjectCache",
             "Objects", "PodRules", "PodRuntime", "Reconciling", "Resources", "Views", logging,
