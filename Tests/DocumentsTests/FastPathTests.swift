@@ -58,7 +58,12 @@ func `Wide objects are parsed whole`(width: Int) throws {
     var generator = Generator(random: SeededRandom(seed: 35))
     let texts =
         (0..<2000).map { _ in generator.text() }
-        + (0...255).map { String(Unicode.Scalar(UInt8($0))) }
+        + (0..<8192).map { number -> String in
+            // Every byte, at each place in a word and in the overlap of two.
+            let before = String(repeating: "a", count: number / 256)
+            let after = String(repeating: "b", count: generator.below(2) * generator.below(12))
+            return before + String(Unicode.Scalar(UInt8(number % 256))) + after
+        }
     var plain = Bytes()
     for text in texts {
         plain += (plain.isEmpty ? "[" : ",").utf8

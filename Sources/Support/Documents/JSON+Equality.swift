@@ -21,11 +21,19 @@ extension JSON {
 extension String {
     @inlinable @inline(__always)
     public func hasSameBytes(as other: String) -> Bool {
-        // Short strings are stored inline, so this settles most matching keys without a call.
-        let left: (UInt64, UInt64) = unsafe unsafeBitCast(self, to: (UInt64, UInt64).self)
-        let right: (UInt64, UInt64) = unsafe unsafeBitCast(other, to: (UInt64, UInt64).self)
-        return left == right || (utf8.count == other.utf8.count && compareBytes(other))
+        let (left, right): ((UInt64, UInt64), (UInt64, UInt64)) = (words, other.words)
+        if left == right { return true }
+        if left.1 & right.1 & Self.inlineFlag != 0 { return false }
+        return utf8.count == other.utf8.count && compareBytes(other)
     }
+
+    /// How the standard library stores a string; `EqualityTests` checks it. With `inlineFlag` in
+    /// the second word, they hold up to 15 bytes of text, zeros after it, and a byte of flags.
+    @inlinable @inline(__always) var words: (UInt64, UInt64) {
+        unsafe unsafeBitCast(self, to: (UInt64, UInt64).self)
+    }
+
+    @inlinable @inline(__always) static var inlineFlag: UInt64 { 1 << 61 }
 
     /// The lengths must be equal.
     @usableFromInline @inline(never) @_effects(readonly)

@@ -69,7 +69,39 @@ import Basics
         put(UInt8(ascii: "}"))
     }
 
-    private mutating func write(text: String) {
+    @inline(__always) private mutating func write(text: String) {
+        if !putInline(text) { write(anyText: text) }
+    }
+
+    /// Not zero if a byte needs an escape or is not ASCII. No byte below the first such is marked.
+    @inline(__always) private static func special(_ word: UInt64) -> UInt64 {
+        let ones: UInt64 = 0x0101_0101_0101_0101
+        let quotesAndAmpersands: UInt64 = ((word | 0x04 &* ones) ^ 0x26 &* ones) &- ones
+        let angles: UInt64 = ((word | 0x02 &* ones) ^ 0x3e &* ones) &- ones
+        let backslashes: UInt64 = (word ^ 0x5c &* ones) &- ones
+        let controls: UInt64 = word &- 0x20 &* ones
+        return (quotesAndAmpersands | angles | backslashes | controls | word) & (0x80 &* ones)
+    }
+
+    /// Most keys and values are short and plain, and are written as two words.
+    @inline(__always) private mutating func putInline(_ text: String) -> Bool {
+        let (low, high): (UInt64, UInt64) = text.words
+        guard high & String.inlineFlag != 0, count &+ 18 <= Self.capacity else { return false }
+        let length: Int = text.utf8.count
+        let used: UInt128 = 1 &<< UInt128(truncatingIfNeeded: 8 &* length) &- 1
+        guard Self.special(low) & UInt64(truncatingIfNeeded: used) == 0,
+            Self.special(high) & UInt64(truncatingIfNeeded: used &>> 64) == 0
+        else { return false }
+        let start = unsafe UnsafeMutableRawPointer(buffer + count)
+        unsafe start.storeBytes(of: 0x22, as: UInt8.self)
+        unsafe start.storeBytes(of: low, toByteOffset: 1, as: UInt64.self)
+        unsafe start.storeBytes(of: high, toByteOffset: 9, as: UInt64.self)
+        unsafe start.storeBytes(of: 0x22, toByteOffset: length &+ 1, as: UInt8.self)
+        count &+= length &+ 2
+        return true
+    }
+
+    @inline(never) private mutating func write(anyText text: String) {
         if unsafe text.utf8.withContiguousStorageIfAvailable({ unsafe putQuoted($0) }) == true {
             return
         }
@@ -86,7 +118,19 @@ import Basics
         let special: UInt64 = 0x5000_0040_ffff_ffff
         let buffer: UnsafeMutablePointer<UInt8> = unsafe buffer
         var end: Int = count + 1
-        for index in 0..<text.count {
+        var plain: Int = 0
+        while plain < text.count, text.count >= 8 {
+            // The last word overlaps the one before it.
+            let offset: Int = min(plain, text.count &- 8)
+            let word: UInt64 = unsafe UnsafeRawBufferPointer(text)
+                .loadUnaligned(fromByteOffset: offset, as: UInt64.self)
+            guard Self.special(word) == 0 else { break }
+            unsafe UnsafeMutableRawPointer(buffer + end + offset)
+                .storeBytes(of: word, as: UInt64.self)
+            plain = offset &+ 8
+        }
+        end &+= plain
+        for index in plain..<text.count {
             let byte: UInt8 = unsafe text[index]
             if byte < 64 ? special &>> UInt64(byte) & 1 == 1 : byte == 0xe2 { return false }
             if byte == 0x22 || byte == 0x5c {
