@@ -100,3 +100,60 @@ import Testing
         late.stop()
     }
 }
+
+/// Secrets have no templates, so repeated lists of them come from `ListedItems`. Pods have stencils.
+@Test(arguments: ["secrets", "pods"])
+func `Repeated protobuf lists show every change`(resource: String) async throws {
+    let cluster = try await TestCluster()
+    let path = "/api/v1/namespaces/default/" + resource
+    var random = SeededRandom(seed: 60)
+    func create(_ number: Int) async throws {
+        var json = resource == "pods" ? TestCluster.pod("") : ["stringData": ["a": "b"]]
+        json["metadata"] = [
+            "name": .string("n\(number)"), "labels": ["on": .string("\(random.below(2))")],
+        ]
+        try await cluster.create(path, json)
+    }
+    for number in 0..<200 { try await create(number) }
+    for round in 0..<5 {
+        for _ in 0..<[0, 1, 30, 0, 200][round] {
+            let number = random.below(200)
+            if random.chance(1, in: 4) {
+                _ = await cluster.ask("DELETE", "\(path)/n\(number)")
+                try await create(number)
+            } else {
+                // Often of the same size as before.
+                let note = String(repeating: "\(round)", count: random.below(2) * 150)
+                let answer = await cluster.ask(
+                    "PATCH", "\(path)/n\(number)",
+                    ["metadata": ["annotations": ["a": .string(note)]]],
+                    type: "application/merge-patch+json")
+                try #require(answer.status == 200)
+            }
+        }
+        for query in ["?labelSelector=on%3D1", "", "?labelSelector=on&limit=150"] {
+            var shell = await cluster.ask("GET", path + query).json
+            let items = try #require(shell["items"]?.elements)
+            shell["items"] = nil
+            let list = try #require(ProtobufEncoder(shell))
+            let bytes = items.flatMap { list.encode(item: $0) }
+            // The first list notes sizes, the second keeps the items, and the others use them.
+            let answers = await withTaskGroup(of: Bytes.self) { tasks in
+                for _ in 0..<4 {
+                    tasks.addTask {
+                        await cluster.ask(
+                            "GET", path + query, accept: "application/vnd.kubernetes.protobuf"
+                        ).body
+                    }
+                }
+                return await tasks.reduce(into: [Bytes]()) { $0.append($1) }
+            }
+            for answer in answers {
+                let envelope = try ProtobufEnvelope(answer)
+                // Only the items, because a continue token holds the time.
+                let isSame = answer[envelope.raw].suffix(bytes.count).elementsEqual(bytes)
+                #expect(isSame && items.count > 50, "\(round) \(query)")
+            }
+        }
+    }
+}

@@ -30,6 +30,22 @@ private struct DocumentMaker {
         return json
     }
 
+    /// Gives some values at any depth another content, of the same or another type.
+    mutating func vary(_ json: JSON, one rarity: Int) -> JSON {
+        if random.chance(1, in: 8 * rarity) { return Self.odd[random.below(Self.odd.count)] }
+        switch json {
+        case .object(var object):
+            for member in object { object[member.key] = vary(member.value, one: rarity) }
+            return .object(object)
+        case .array(let elements): return .array(elements.map { vary($0, one: rarity) })
+        case .string(let text) where random.chance(1, in: rarity):
+            return .string(text.dropLast() + String(repeating: "Z", count: random.below(6)))
+        case .integer where random.chance(1, in: rarity): return .integer(Int64(random.below(500)))
+        case .bool(let flag) where random.chance(1, in: rarity): return .bool(!flag)
+        default: return json
+        }
+    }
+
     private mutating func value(_ field: SchemaField, depth: Int) -> JSON {
         if random.chance(1, in: 15) { return Self.odd[random.below(Self.odd.count)] }
         switch field.type {
@@ -85,6 +101,65 @@ private struct DocumentMaker {
             let isDirect = list.append(itemText: pod.bytes(), to: &out, memo: &memo)
             try #require(isDirect && out == list.encode(item: pod))
         }
+    }
+
+    /// Appends the outermost values that differ in more than their members or elements.
+    private func differences(
+        _ old: JSON, _ new: JSON, at start: Int,
+        _ found: inout [(old: Range<Int>, new: Range<Int>)],
+        _ texts: inout Bytes
+    ) {
+        if old == new { return }
+        var position = start + 1
+        if let members = old.objectValue, members.keys == new.objectValue?.keys {
+            for member in members {
+                position += JSON.string(member.key).bytes().count + 1
+                differences(member.value, new[member.key] ?? .null, at: position, &found, &texts)
+                position += member.value.bytes().count + 1
+            }
+        } else if let elements = old.arrayValue, elements.count == new.arrayValue?.count {
+            for (one, other) in zip(elements, new.elements) {
+                differences(one, other, at: position, &found, &texts)
+                position += one.bytes().count + 1
+            }
+        } else {
+            let first = texts.count
+            new.write(to: &texts)
+            found.append((start..<start + old.bytes().count, first..<texts.count))
+            texts.append(UInt8(ascii: ","))
+        }
+    }
+
+    @Test func aStencilGivesTheItemThatItsDocumentGivesForEveryKind() throws {
+        var maker = DocumentMaker(random: SeededRandom(seed: 60))
+        var (patched, all) = (0, 0)
+        for kind in Kinds.served where kind.custom == nil {
+            let shell: JSON = [
+                "apiVersion": .string(kind.apiVersion), "kind": .string(kind.listKind),
+            ]
+            guard let message = Schema.message(kind.message), let list = ProtobufEncoder(shell)
+            else { continue }
+            for _ in 0..<4 {
+                let base = maker.object(message, depth: 0)
+                let stencil = list.stencil(itemText: base.bytes())
+                for rarity in [3, 10, 30, 100] {
+                    let other = maker.vary(base, one: rarity)
+                    var replacements: [(old: Range<Int>, new: Range<Int>)] = []
+                    var (texts, out): (Bytes, Bytes) = ([], [])
+                    differences(base, other, at: 0, &replacements, &texts)
+                    if replacements.isEmpty { continue }
+                    all += 1
+                    let patch = stencil?.patch(replacing: replacements.map(\.old))
+                    guard patch?.append(texts, at: replacements.map(\.new), to: &out) == true else {
+                        #expect(out.isEmpty)
+                        continue
+                    }
+                    patched += 1
+                    try #require(out == list.encode(item: other), "\(base) \(other)")
+                }
+            }
+        }
+        #expect(all > 300 && patched > all / 3, "\(patched) of \(all)")
     }
 
     @Test func damagedTextIsRefusedOrEncodedAsItIsParsed() throws {

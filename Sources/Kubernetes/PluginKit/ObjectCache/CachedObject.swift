@@ -18,7 +18,7 @@ public final class CachedObject: Sendable, Hashable {
     private let version: Int64
     private let lease: Int64
     /// Nil if only the name is kept.
-    private let body: ObjectBody?
+    let body: ObjectBody?
     /// Where the name starts in the key; its end if it has none.
     private let nameStart: Int32
     /// False for anything else that an etcd client wrote under the kind's prefix.

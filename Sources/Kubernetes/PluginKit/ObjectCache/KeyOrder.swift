@@ -9,7 +9,11 @@ enum KeyOrder {
     static func sorted(_ objects: [CachedObject]) -> [CachedObject] {
         guard objects.count > 1 else { return objects }
         var entries: [Entry] = objects.indices.map { Entry(word: 0, index: $0) }
-        var unsorted: [(range: Range<Int>, offset: Int)] = [(entries.indices, 0)]
+        let first: [UInt8] = objects[0].key
+        let common: Int = objects.reduce(first.count) {
+            min($0, first.matchLength(at: 0, $1.key, at: 0))
+        }
+        var unsorted: [(range: Range<Int>, offset: Int)] = [(entries.indices, common)]
         while let (range, offset) = unsorted.popLast() {
             var longest: Int = 0
             for place in range {

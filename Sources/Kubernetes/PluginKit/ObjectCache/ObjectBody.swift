@@ -15,7 +15,7 @@ final class ObjectBody: Sendable {
     let size: Int
     /// The delta if there is a template, otherwise the value.
     let bytes: Bytes
-    private let template: Template?
+    let template: Template?
     /// Without it, the document stays decoded.
     private let documents: DecodedDocuments?
     private let decoded: Mutex<Decoded> = Mutex(Decoded())

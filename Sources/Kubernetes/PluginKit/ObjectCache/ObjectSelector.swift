@@ -31,6 +31,10 @@ public struct ObjectSelector: Sendable {
         return .key(kind.key(namespace: namespace ?? "", name: name))
     }
 
+    var isEverything: Bool {
+        namespace == nil && name == nil && node == nil && labels.isEverything && filter == nil
+    }
+
     public func matches(_ object: CachedObject) -> Bool {
         if let namespace, namespace != object.namespace { return false }
         if let name, !name.utf8.elementsEqual(object.name.utf8) { return false }

@@ -28,7 +28,7 @@ final class Template: Sendable {
     }
 
     let base: ObjectBody
-    private let text: Bytes
+    let text: Bytes
     private let nodes: [Node]
 
     /// Nil unless the value is compact JSON of a suitable size and depth.
@@ -148,15 +148,26 @@ final class Template: Sendable {
         value.reserveCapacity(size)
         value.append(delta, 0..<StoredValue.headerBytes)
         var copied: Int = StoredValue.headerBytes
-        var cursor: Int = StoredValue.headerBytes
-        while let edit: Edit = Self.edit(delta, at: cursor) {
-            value.append(text, copied..<Int(nodes[edit.node].start) + edit.kept)
-            value.append(delta, edit.text)
-            copied = Int(nodes[edit.node].end)
-            cursor = edit.text.upperBound
+        forEachEdit(of: delta) { old, kept, new in
+            value.append(text, copied..<kept.upperBound)
+            value.append(delta, new)
+            copied = old.upperBound
         }
         value.append(text, copied..<text.count)
         return value
+    }
+
+    /// Calls `visit` with each edit of a delta: the replaced part of the template's text, the
+    /// part of that which stays, and the part of the delta that follows it.
+    @inline(__always) func forEachEdit(
+        of delta: Bytes, _ visit: (_ old: Range<Int>, _ kept: Range<Int>, _ new: Range<Int>) -> Void
+    ) {
+        var cursor: Int = StoredValue.headerBytes
+        while let edit: Edit = Self.edit(delta, at: cursor) {
+            let start = Int(nodes[edit.node].start)
+            visit(start..<Int(nodes[edit.node].end), start..<start + edit.kept, edit.text)
+            cursor = edit.text.upperBound
+        }
     }
 
     /// Shares all unedited subtrees with the template's document. Nil if either text is irregular.

@@ -15,6 +15,7 @@ struct ListRemainder: Sendable {
     private var held: [Bytes] = []
     private var hasItems: Bool = false
     private var end: Bytes?
+    private var stencils: ListStencils = ListStencils()
 
     /// The start of a list in JSON or protobuf. A short list is complete.
     static func response(
@@ -65,8 +66,9 @@ struct ListRemainder: Sendable {
         var ahead: ListRemainder = self
         var size: Int = 0
         var isHolding: Bool = true
+        let list: ProtobufEncoder = try Representation.protobuf(shell)
         while !ahead.cursor.isAtEnd {
-            if let known: Int = ahead.skipMeasuredBatch() {
+            if let known: Int = ahead.skipMeasuredBatch(of: list) {
                 size += known
                 isHolding = false
                 continue
@@ -77,8 +79,8 @@ struct ListRemainder: Sendable {
             held.append(part)
             cursor = ahead.cursor
         }
-        let frame: (start: Bytes, end: Bytes) = try Representation.protobuf(shell)
-            .frame(itemBytes: size)
+        stencils = ahead.stencils
+        let frame: (start: Bytes, end: Bytes) = list.frame(itemBytes: size)
         end = frame.end
         return frame.start
     }
@@ -91,11 +93,17 @@ struct ListRemainder: Sendable {
         return isAsStored ? cursor.nextCached : []
     }
 
-    /// Returns the size of the next batch in protobuf, if an earlier list has noted all of it.
-    private mutating func skipMeasuredBatch() -> Int? {
+    /// Returns the size of the next batch in protobuf, if each object's was noted by an earlier
+    /// list or comes from a stencil. Using that twice costs less than the memory to hold the result.
+    private mutating func skipMeasuredBatch(of list: ProtobufEncoder) -> Int? {
         let objects: ArraySlice<CachedObject> = nextCached
         var size: Int = 0
+        var item: Bytes = []
         for object in objects {
+            if object.protobufBytes == nil, stencils.append(object, of: list, to: &item) {
+                object.note(protobufBytes: item.count)
+                item.removeAll(keepingCapacity: true)
+            }
             guard let known: Int = object.protobufBytes else { return nil }
             size += known
         }
@@ -114,7 +122,7 @@ struct ListRemainder: Sendable {
     }
 
     /// The same bytes as `encode` gives. Nil if one of the objects is irregular.
-    private func copy(_ objects: ArraySlice<CachedObject>) throws(APIError) -> Bytes? {
+    private mutating func copy(_ objects: ArraySlice<CachedObject>) throws(APIError) -> Bytes? {
         var out: Bytes = []
         out.reserveCapacity(objects.reduce(8) { $0 + $1.valueBytes + 24 })
         guard representation.media == .protobuf else {
@@ -136,6 +144,10 @@ struct ListRemainder: Sendable {
                 continue
             }
             let start: Int = out.count
+            if stencils.append(object, of: list, to: &out) {
+                object.note(protobufBytes: out.count - start)
+                continue
+            }
             text.removeAll(keepingCapacity: true)
             guard object.appendWire(to: &text), list.append(itemText: text, to: &out, memo: &memo)
             else { return nil }

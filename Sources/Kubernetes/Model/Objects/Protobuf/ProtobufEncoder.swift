@@ -50,6 +50,11 @@ public struct ProtobufEncoder {
             itemText, message: items.message, number: items.number, to: &out, memo: memo.table)
     }
 
+    /// A stencil for the items of this list that resemble one. Nil if the text is irregular.
+    public func stencil(itemText: Bytes) -> ProtobufStencil? {
+        items.flatMap { ProtobufStencil(itemText, message: $0.message, number: $0.number) }
+    }
+
     /// One item of this list, to send inside `frame`.
     public func encode(item: JSON) -> Bytes {
         var writer = ProtobufWriter()

@@ -9,10 +9,10 @@ import Documents
 
     private let plan: TranscodingPlan = .shared
     private let memo: TranscodingMemo.Table?
-    private var cursor: CompactJSONCursor
+    var cursor: CompactJSONCursor
     private let out: UnsafeMutablePointer<UInt8>
     private let capacity: Int
-    private var count: Int = 0
+    private(set) var count: Int = 0
     private var depth: Int = 0
 
     /// Encodes an object as the message with an index, on its own or as the field with a number.
@@ -23,14 +23,24 @@ import Documents
     ) -> Bool {
         guard text.first == UInt8(ascii: "{"), text.count < 1 << 28 else { return false }
         // Protobuf is nearly always shorter. The rest is room for putting fields in order.
-        let capacity: Int = 3 * text.count + 256
+        return run(over: text, capacity: 3 * text.count + 256, to: &bytes, memo: memo) { run in
+            if let number { run.value(number, .message(message)) } else { run.fields(message) }
+            if !run.cursor.isAtEnd { run.cursor.fail() }
+        }
+    }
+
+    /// Appends what `body` writes. Returns false, and adds nothing, if the cursor has failed.
+    @inline(__always) static func run(
+        over text: Bytes, capacity: Int, to bytes: inout Bytes, memo: TranscodingMemo.Table? = nil,
+        _ body: (inout ProtobufTranscoder) -> Void
+    ) -> Bool {
         let out = UnsafeMutablePointer<UInt8>.allocate(capacity: capacity)
         defer { unsafe out.deallocate() }
         return unsafe text.withUnsafeBufferPointer { text in
             var run = unsafe ProtobufTranscoder(
                 cursor: CompactJSONCursor(text), out: out, capacity: capacity, memo: memo)
-            if let number { run.value(number, .message(message)) } else { run.fields(message) }
-            guard !run.cursor.hasFailed, run.cursor.isAtEnd else { return false }
+            body(&run)
+            guard !run.cursor.hasFailed else { return false }
             unsafe bytes += UnsafeBufferPointer(start: out, count: run.count)
             return true
         }
@@ -91,7 +101,7 @@ import Documents
         depth &-= 1
     }
 
-    private mutating func member(_ field: TranscodingPlan.Field) {
+    mutating func member(_ field: TranscodingPlan.Field) {
         let number = Int(field.number)
         switch field.cardinality {
         case .single: value(number, field.type, place: Int(field.name))
@@ -219,6 +229,27 @@ import Documents
         put(varint: UInt64(truncatingIfNeeded: text.count))
         unsafe (out + count).update(from: base, count: text.count)
         count &+= text.count
+    }
+
+    @inline(__always) mutating func copy(_ bytes: UnsafeBufferPointer<UInt8>) {
+        guard hasRoom(bytes.count), let base = bytes.baseAddress else { return }
+        unsafe (out + count).update(from: base, count: bytes.count)
+        count &+= bytes.count
+    }
+
+    @inline(__always) mutating func copy(_ bytes: Bytes, _ range: Range<Int>) {
+        unsafe bytes.withUnsafeBufferPointer { unsafe copy(.init(rebasing: $0[range])) }
+    }
+
+    /// Changes a length that is written already. The run fails if it would take another room.
+    @inline(__always) mutating func correct(length: Int, by growth: Int, endingAt end: Int) {
+        guard !cursor.hasFailed else { return }
+        let (width, new): (Int, UInt64) = (UInt64(length).varintBytes, UInt64(length + growth))
+        guard new.varintBytes == width else { return cursor.fail() }
+        let written: Int = count
+        count = end - width
+        put(varint: new)
+        count = written
     }
 
     private mutating func wrap(_ number: Int, _ text: UnsafeBufferPointer<UInt8>) {
