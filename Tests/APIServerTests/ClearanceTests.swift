@@ -45,7 +45,8 @@ import Tokens
 
     private func grant(_ cluster: TestCluster, _ random: inout SeededRandom) async throws {
         var rule: JSON = ["apiGroups": [""], "resources": ["configmaps"]]
-        rule["verbs"] = ([["*"], ["*"], ["get"], ["patch", "create"]] as [JSON])[random.below(4)]
+        rule["verbs"] =
+            ([["*"], ["*"], ["get"], ["list"], ["patch", "create"]] as [JSON])[random.below(5)]
         rule["resourceNames"] = ([[], [], [], ["a"], [""]] as [JSON])[random.below(5)]
         _ = await cluster.ask("DELETE", Self.rbac + "/roles/r")
         try await cluster.create(
@@ -65,6 +66,14 @@ import Tokens
         var head = HTTPRequestHead(
             method: method, path: method == "POST" ? collection : collection + "/" + name,
             query: method == "GET" ? "" : "dryRun=All")
+        if method == "GET", random.chance(1, in: 3) {
+            head.path = random.chance(1, in: 8) ? head.path : collection
+            head.query =
+                "labelSelector=" + pick("", "%21x", "x%3Dy", "%3D")
+                + pick(
+                    "", "", "&resourceVersion=0", "&resourceVersion=1&resourceVersionMatch=Exact",
+                    "&limit=x", "&fieldSelector=metadata.name%3Da")
+        }
         head.headers["accept"] = pick(
             "", "", "application/vnd.kubernetes.protobuf", "application/yaml", "text/html")
         switch random.below(6) {
@@ -126,7 +135,7 @@ import Tokens
             }
         }
         #expect(atOnce > 10)
-        #expect(statuses.isSuperset(of: [200, 401, 403, 404, 406, 409]))
+        #expect(statuses.isSuperset(of: [200, 400, 401, 403, 404, 406, 409, 410]))
     }
 
     @Test func aStandingEndsWithItsToken() async throws {

@@ -10,12 +10,12 @@ import RBAC
 import Store
 import Tokens
 
-/// The short way for gets, creates, updates and patches of built-in objects, by a user whom memory
-/// alone admits. It refuses nothing: all that it does not take goes the full way.
+/// The short way for gets, lists by label, creates, updates and patches of built-in objects, when
+/// the cache suffices to authorize them. It refuses nothing: all else goes the full way.
 extension APIServer {
     /// Answers a get without a task. Returns false, having done nothing, if it cannot.
     func answerGet(_ head: HTTPRequestHead, _ stream: any HTTPServerStream) -> Bool {
-        guard head.method == "GET", let key = Clearance.Key(head),
+        guard head.method == "GET", head.query.isEmpty, let key = Clearance.Key(head),
             let cleared: Clearance = clearance(key, head), let success = cleared.success
         else { return false }
         let started: MonotonicTime = .now()
@@ -84,6 +84,48 @@ extension APIServer {
         finish(cleared, info.name, result, claim, writer, started)
         return true
     }
+
+    /// The same for a list by label. A field selector would be part of what is authorized.
+    func answerList(_ request: HTTPRequest, _ writer: HTTPResponseWriter) async -> Bool {
+        guard request.head.method == "GET", !request.isTooLarge, request.body.isEmpty else {
+            return false
+        }
+        let query = QueryParameters(request.head.query)
+        guard query.has("labelSelector"), query.hasOnly(Self.listParameters),
+            let key = Clearance.Key(request.head),
+            let cleared: Clearance = clearance(key, request.head)
+        else { return false }
+        let started: MonotonicTime = .now()
+        metrics.requestStarted()
+        let (info, kind): (RequestInfo, ResourceKind) = (cleared.info, cleared.kind)
+        let context = RequestContext(
+            info: info, query: query, request: request, identity: cleared.identity,
+            representation: cleared.representation, kind: kind)
+        let claim: FlowControl.Claim? = flowControl.claim(cleared.grounds.flow)
+        var response: APIResponse
+        do {
+            if let claim { try await flowControl.wait(for: claim) }
+            if !info.namespace.isEmpty {
+                try await checkPastVersion(info, query, kind, cleared.identity.info)
+            }
+            response = try await service.list(context)
+            if response.remainder != nil, let claim { try flowControl.beginLongList(claim) }
+        } catch {
+            finish(cleared, "", .failure(error), claim, writer, started)
+            return true
+        }
+        if let claim { flowControl.release(claim) }
+        defer { if response.remainder != nil, let claim { flowControl.endLongList(claim) } }
+        response.name(cleared.grounds.flow.uids)
+        let encoded: APIResponse = response.encoded(as: cleared.representation, kind)
+        let failure: APIError? = await send(encoded, to: writer, path: info.path)
+        metrics.requestEnded(info, isKnown: true, code: failure?.code ?? 200, started: started)
+        return true
+    }
+
+    private static let listParameters: [String] = [
+        "labelSelector", "limit", "continue", "resourceVersion", "resourceVersionMatch",
+    ]
 
     private func finish(
         _ cleared: Clearance, _ name: String, _ result: Result<APIResponse?, APIError>,
@@ -167,9 +209,11 @@ extension APIServer {
 
     /// Whether every name in the collection is served alike, from its key in the store.
     private static func isPlain(_ info: RequestInfo, _ kind: ResourceKind) -> Bool {
-        ["get", "create", "update", "patch"].contains(info.verb) && kind.verbs.contains(info.verb)
+        ["get", "list", "create", "update", "patch"].contains(info.verb)
+            && kind.verbs.contains(info.verb)
             && kind.isStored && info.isBrief(kind) && info.group != UsageKinds.group
             && ![.namespace, .binding, .componentStatus].contains(kind)
-            && kind.isNamespaced != info.namespace.isEmpty
+            && (info.namespace.isEmpty
+                ? !kind.isNamespaced || info.verb == "list" : kind.isNamespaced)
     }
 }

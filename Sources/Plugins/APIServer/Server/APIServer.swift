@@ -136,6 +136,7 @@ public final class APIServer: Sendable {
         APIHandler(
             api: AsyncHTTPHandler(bodyBytesMax: Limits.apiBodyBytesMax) { request, writer in
                 if await self.answerWrite(request, writer) { return }
+                if await self.answerList(request, writer) { return }
                 await self.respond(request, writer)
             }.onEventLoop(), server: self, gate: options.makeGate?(pipeline))
     }
@@ -230,15 +231,25 @@ public final class APIServer: Sendable {
         // The request itself may have loaded a custom kind.
         let served =
             kind ?? Kinds.find(group: info.group, version: info.version, plural: info.resource)
-        do throws(APIError) {
-            try await response?.negotiated(request, query, served).stream(to: writer)
-        } catch {
-            failure = error
-            writer.abort()
-            options.log.warning("\(request.head.path): the list is incomplete: \(error)")
+        if let answer: APIResponse = response?.negotiated(request, query, served) {
+            failure = await send(answer, to: writer, path: request.head.path) ?? failure
         }
         let code: Int = failure?.code ?? response?.status ?? 200
         metrics.requestEnded(info, isKnown: kind != nil, code: code, started: started)
+    }
+
+    /// Sends all of a response. Returns why it broke off, if it did.
+    func send(_ response: APIResponse, to writer: HTTPResponseWriter, path: String) async
+        -> APIError?
+    {
+        do {
+            try await response.stream(to: writer)
+            return nil
+        } catch {
+            writer.abort()
+            options.log.warning("\(path): the list is incomplete: \(error)")
+            return error
+        }
     }
 
     private func route(

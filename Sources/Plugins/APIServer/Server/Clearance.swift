@@ -18,11 +18,11 @@ final class Clearance: Sendable {
         let authorization: String
         let accept: String
 
-        /// Nil for a request that is always checked in full.
+        /// Nil for a request that is always checked in full. A GET with a query counts as a list.
         init?(_ head: HTTPRequestHead) {
             let isGet: Bool = head.method == "GET"
-            let isNamed: Bool = head.method != "POST"
-            guard isGet ? head.query.isEmpty : ["POST", "PUT", "PATCH"].contains(head.method),
+            let isNamed: Bool = isGet ? head.query.isEmpty : head.method != "POST"
+            guard isGet || ["POST", "PUT", "PATCH"].contains(head.method),
                 let end: Int = Self.endOfCollection(head.path, isNamed: isNamed)
             else { return nil }
             var (authorization, accept): (String?, String?) = (nil, nil)
@@ -58,7 +58,7 @@ final class Clearance: Sendable {
             return isNamed ? last + 1 : text.count
         }
 
-        /// Empty for a create.
+        /// Empty for a create or a list.
         var name: String {
             var text: String = path
             return text.withUTF8 {

@@ -18,7 +18,9 @@ final class RequestDeadline: Sendable {
 
     /// Nil for a stream, and for a request without a valid timeout.
     init?(_ head: HTTPRequestHead) {
-        guard head.query.contains("timeout=") else { return nil }
+        guard head.query.fields(separator: "&").contains(where: { $0.hasPrefix("timeout=") }) else {
+            return nil
+        }
         let query = QueryParameters(head.query)
         guard !RequestInfo(method: head.method, path: head.path, query: query).isStream,
             let milliseconds: UInt64 = try? query.timeoutMilliseconds()

@@ -13,7 +13,7 @@ extension LabelSelector {
 
 /// Upstream's recursive descent over its token kinds, for the sake of its error texts.
 private struct LabelSelectorParser {
-    private enum Token: Equatable {
+    private enum Token: Equatable, Sendable {
         case end, comma, open, close, not, identifier
         case compare(LabelSelector.Requirement.Operator)
         case isIn, notIn
@@ -23,22 +23,37 @@ private struct LabelSelectorParser {
         var literal: String
     }
 
+    private static let symbols: [(String, Token)] = [
+        ("==", .compare(.equals)), ("!=", .compare(.notEquals)), ("=", .compare(.equals)),
+        (">", .compare(.greaterThan)), ("<", .compare(.lessThan)), ("!", .not), ("(", .open),
+        (")", .close), (",", .comma),
+    ]
+
     private var tokens: [Scanned] = []
     private var position = 0
 
     init(_ text: String) {
         var rest = Substring(text)
+        tokens.reserveCapacity(4)
         while let scanned = Self.scan(&rest) { tokens.append(scanned) }
         tokens.append(Scanned(token: .end, literal: ""))
     }
 
+    private static func isSymbol(_ character: Character) -> Bool {
+        character.utf8.count == 1 && "=!(),><".utf8.contains { $0 == character.utf8.first }
+    }
+
+    /// Spares printable ASCII the lookup in Unicode's tables.
+    private static func isSpace(_ character: Character) -> Bool {
+        !(0x21...0x7e).contains(character.utf8.first ?? 0) && character.isWhitespace
+    }
+
     private static func scan(_ rest: inout Substring) -> Scanned? {
-        rest = rest.drop { $0.isWhitespace }
+        rest = rest.drop(while: isSpace)
         guard let first = rest.first else { return nil }
-        let symbols: Set<Character> = ["=", "!", "(", ")", ",", ">", "<"]
-        guard symbols.contains(first) else {
-            let word = rest.prefix { !$0.isWhitespace && !symbols.contains($0) }
-            rest = rest.dropFirst(word.count)
+        guard isSymbol(first) else {
+            let word = rest.prefix { !isSpace($0) && !isSymbol($0) }
+            rest = rest[word.endIndex...]
             let literal = String(word)
             switch literal {
             case "in": return Scanned(token: .isIn, literal: literal)
@@ -46,12 +61,7 @@ private struct LabelSelectorParser {
             default: return Scanned(token: .identifier, literal: literal)
             }
         }
-        let table: [(String, Token)] = [
-            ("==", .compare(.equals)), ("!=", .compare(.notEquals)), ("=", .compare(.equals)),
-            (">", .compare(.greaterThan)), ("<", .compare(.lessThan)), ("!", .not), ("(", .open),
-            (")", .close), (",", .comma),
-        ]
-        for (literal, token) in table where rest.hasPrefix(literal) {
+        for (literal, token) in symbols where rest.hasPrefix(literal) {
             rest = rest.dropFirst(literal.count)
             return Scanned(token: token, literal: literal)
         }
