@@ -6,10 +6,16 @@ extension Feed {
     private static let patienceMilliseconds: UInt64 = 10_000
 
     /// Runs `body` on the kind and the feed's revision, once the kind is as new as `target`.
-    func read<Value: Sendable>(
+    @inline(__always) func read<Value: Sendable>(
         _ kind: ResourceKind, atLeast target: Int64, _ body: @Sendable (CachedKind, Int64) -> Value
     ) async throws(StoreError) -> Value {
         if let value: Value = attempt(kind, target, body) { return value }
+        return try await wait(kind, atLeast: target, body)
+    }
+
+    @inline(never) private func wait<Value: Sendable>(
+        _ kind: ResourceKind, atLeast target: Int64, _ body: @Sendable (CachedKind, Int64) -> Value
+    ) async throws(StoreError) -> Value {
         let wakeup = Wakeup()
         let failuresBefore: Int = withState { state in
             state.waiters[ObjectIdentifier(wakeup)] = wakeup

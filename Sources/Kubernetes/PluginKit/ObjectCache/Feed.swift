@@ -36,6 +36,8 @@ final class Feed: Sendable {
             holder.begin()
             defer { holder.end() }
             let value: Value = body(&state)
+            // Readers on other cores share this memory, so it is written only when it changes.
+            guard state.needsTask || !state.woken.isEmpty else { return (value, []) }
             if state.needsTask { state.woken.append(wakeup) }
             defer { (state.woken, state.needsTask) = ([], false) }
             return (value, state.woken)

@@ -105,7 +105,7 @@ public final class ObjectCache: Sendable {
             return CachedList(objects: found ?? cached.table.objects, revision: at)
         }
         if list.objects.isEmpty { return list }
-        list.objects.removeAll { !selector.matches($0) }
+        if !selector.isEverything { list.objects.removeAll { !selector.matches($0) } }
         return list.sorted()
     }
 
@@ -161,7 +161,7 @@ public final class ObjectCache: Sendable {
         feeds.withLock { $0 }.values.reduce(0) { $0 + $1.feed.documents.count }
     }
 
-    private func revision(
+    @inline(__always) private func revision(
         _ freshness: Freshness, _ kind: ResourceKind
     ) async throws(StoreError) -> Int64 {
         if freshness == .cached || simulation != nil { return 0 }

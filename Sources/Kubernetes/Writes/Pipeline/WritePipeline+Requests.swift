@@ -95,13 +95,16 @@ extension WritePipeline {
                 if isFirst, session.hasRead, error.code == 403 || error.code == 404 { continue }
                 throw error
             }
-            let object: Object = write.object
+            let (kind, name): (ResourceKind, String) = (write.object.kind, write.object.name)
             var result = WriteResult(
-                key: write.key, value: try await write.servedValue(), revision: object.revision,
-                isGone: write.effect == .remove, warnings: session.warnings)
+                key: write.key, value: try await write.servedValue(),
+                revision: write.object.revision, isGone: write.effect == .remove,
+                warnings: session.warnings)
             if options.isDryRun || write.effect == .nothing { return result }
-            if object.kind == .event { write.lease = try await eventLeases.current(store) }
+            if kind == .event { write.lease = try await eventLeases.current(store) }
             var request = session.commit([write])
+            // Freed now, its memory is still in the processor's cache, for the next request.
+            _ = consume write
             let ownGuards: Int = request.guards.count
             request.guards += options.guards
             if !options.mutations.isEmpty {
@@ -112,9 +115,9 @@ extension WritePipeline {
                 result.revision = last
                 return result
             case .guardFailed(let index, _):
-                if index == 0, mustBeNew { throw .alreadyExists(object.kind, object.name) }
+                if index == 0, mustBeNew { throw .alreadyExists(kind, name) }
                 guard index < ownGuards, MonotonicTime.now() < deadline, !Task.isCancelled else {
-                    throw .conflict(object.kind, object.name)
+                    throw .conflict(kind, name)
                 }
                 if turn == nil { turn = try await contention.enter(request.guards[index]) }
             }

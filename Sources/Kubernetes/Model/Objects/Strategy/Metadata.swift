@@ -8,8 +8,12 @@ enum Metadata {
         nameSuffix: String
     ) throws(APIError) {
         setTypeMeta(kind, &json)
-        var metadata = json["metadata"] ?? .null
-        if metadata.objectValue == nil { metadata = .object(JSONObject()) }
+        let given: [JSONObject.Member] = json["metadata"]?.objectValue?.members ?? []
+        var members: [JSONObject.Member] = []
+        // Room for what is set here, and for managed fields.
+        members.reserveCapacity(given.count + 6)
+        members += given
+        var metadata: JSON = .object(JSONObject(uniqueMembers: consume members))
         try checkNamespace(kind, &metadata, namespace: namespace)
         let generateName = metadata["generateName"]?.stringValue ?? ""
         if (metadata["name"]?.stringValue ?? "").isEmpty, !generateName.isEmpty {
