@@ -101,7 +101,7 @@ import Testing
     }
 }
 
-/// Secrets have no templates, so repeated lists of them come from `ListedItems`. Pods have stencils.
+/// Pods have stencils. Secrets have none, so repeated lists of them come from `ListedItems`.
 @Test(arguments: ["secrets", "pods"])
 func `Repeated protobuf lists show every change`(resource: String) async throws {
     let cluster = try await TestCluster()

@@ -94,7 +94,7 @@ struct ListRemainder: Sendable {
     }
 
     /// Returns the size of the next batch in protobuf, if each object's was noted by an earlier
-    /// list or comes from a stencil. Using that twice costs less than the memory to hold the result.
+    /// list or comes from a stencil. Using that twice costs less than holding the result.
     private mutating func skipMeasuredBatch(of list: ProtobufEncoder) -> Int? {
         let objects: ArraySlice<CachedObject> = nextCached
         var size: Int = 0
