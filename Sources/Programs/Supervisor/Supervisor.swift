@@ -19,7 +19,7 @@ package struct Supervisor {
     /// How long it waits.
     private static let leavingMilliseconds: UInt64 = 75_000
     /// The failure to exit with when the agent has left, or at this time.
-    private var pendingExit: (error: CommandError, until: MonotonicTime)?
+    private var parting: (error: CommandError, until: MonotonicTime)?
     /// Whether SIGHUP announces a restart. The agents and the network process are then not
     /// signalled: they see their supervisor go, and leave running what the pods need.
     package var restartsOnHangup: Bool = false
@@ -87,9 +87,9 @@ package struct Supervisor {
         for index in children.indices where children[index].link >= 0 { hear(index) }
         for (index, exit) in reap() { try childDied(index, exit) }
         let now = MonotonicTime.now()
-        if let pendingExit {
+        if let parting {
             let hasAgent: Bool = children.contains { $0.role == .agent && $0.pid != nil }
-            guard hasAgent, !shouldStop, now < pendingExit.until else { throw pendingExit.error }
+            guard hasAgent, !shouldStop, now < parting.until else { throw parting.error }
             return false
         }
         try noteReadiness()
@@ -205,7 +205,7 @@ package struct Supervisor {
                 let error = CommandError(
                     children[index].lastWords ?? what, exitCode: final.rawValue)
                 guard children[index].isServer, isAgentLeaving() else { throw error }
-                pendingExit = (error, now.advanced(milliseconds: Self.leavingMilliseconds))
+                parting = (error, now.advanced(milliseconds: Self.leavingMilliseconds))
                 return
             }
             sayOnce("\(what); stays stopped; its log: \(log)", of: index)
@@ -254,7 +254,7 @@ package struct Supervisor {
     private func millisecondsToNextStart() -> Int32 {
         let now = MonotonicTime.now()
         var least = Self.upkeepMilliseconds
-        for child in children where pendingExit == nil {
+        for child in children where parting == nil {
             guard case .waiting(let until) = child.state else { continue }
             least = min(least, until.milliseconds(since: now) + 1)
         }

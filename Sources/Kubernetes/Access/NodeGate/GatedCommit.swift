@@ -51,8 +51,7 @@ struct GatedCommit: Sendable {
         throw .tooManyRequests
     }
 
-    /// Admits one mutation, given the stored value that was read. Nil if it is refused or its guard
-    /// fails.
+    /// Admits one mutation over what was read. Nil if it is refused or its guard fails.
     func admitIfPlain(
         _ index: Int, _ kind: ResourceKind, _ stored: KeyValue?, _ session: AdmissionSession
     ) async -> AdmittedWrite? {
