@@ -85,7 +85,6 @@ struct HostStateTests {
             let kept = LastKnownFolder(path: path, failedWrite: choice, log: nil)
             kept.replace("a", with: [one])
             try kept.flush()
-            // Each failed write removes its temporary file, so the obstacle is the target itself.
             Files.remove(path + "/a")
             try Files.makeDirectories(path + "/a/obstacle")
             kept.replace("a", with: [two])
@@ -96,6 +95,22 @@ struct HostStateTests {
             try kept.flush()
             #expect(try RangeFile(path: path + "/a").read() == [two])
         }
+    }
+
+    @Test func `The same list is written again only if its file is gone`() throws {
+        let folder = TemporaryDirectory()
+        defer { folder.remove() }
+        let kept = LastKnownFolder(path: folder.path, failedWrite: .delete, log: nil)
+        func written() throws -> Bytes {
+            kept.replace("a", with: [stored(.service, "one")])
+            try kept.flush()
+            return try Files.read(folder.path + "/a")
+        }
+        let first = try written()
+        try Files.write([1], to: folder.path + "/a")
+        #expect(try written() == [1])
+        Files.remove(folder.path + "/a")
+        #expect(try written() == first)
     }
 
     @Test func `The files that an agent of 0.3 wrote still open`() throws {

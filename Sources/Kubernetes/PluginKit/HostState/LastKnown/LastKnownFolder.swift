@@ -31,6 +31,8 @@ package final class LastKnownFolder: Sendable {
     private struct Size {
         var listed: Int
         var appended: Int = 0
+        /// Of the list that `replace` was given, while the file holds just that.
+        var hash: Int?
     }
 
     private struct State {
@@ -39,8 +41,6 @@ package final class LastKnownFolder: Sendable {
         var changes: [String: Changes] = [:]
         var changeBytes: Int = 0
         var lastNumber: Int = 0
-        /// Of each list that has not changed since `replace`.
-        var hashes: [String: Int] = [:]
         /// Of the files that have every change.
         var sizes: [String: Size] = [:]
         var lost: Set<String> = []
@@ -52,7 +52,6 @@ package final class LastKnownFolder: Sendable {
             lastNumber += 1
             lists[name] = List(content: content, number: lastNumber)
             changes[name] = nil
-            hashes[name] = nil
         }
     }
 
@@ -85,20 +84,10 @@ package final class LastKnownFolder: Sendable {
     /// The files on disk. Blocking.
     package func names() throws(FileError) -> [String] { try Files.entriesIfPresent(path) }
 
-    /// Writes nothing if the content is that of the last call.
+    /// Writes nothing if the file has this content already.
     package func replace(_ name: String, with content: [KeyValue]) {
-        var hasher = Hasher()
-        for entry in content {
-            hasher.combine(entry.key)
-            hasher.combine(entry.modRevision)
-            hasher.combine(entry.value.count)
-            unsafe entry.value.withUnsafeBytes { unsafe hasher.combine(bytes: $0) }
-        }
-        let hash: Int = hasher.finalize()
         update { state in
-            guard state.hashes[name] != hash else { return }
             state.set(name, content)
-            state.hashes[name] = hash
             state.lost.remove(name)
         }
     }
@@ -113,7 +102,6 @@ package final class LastKnownFolder: Sendable {
                 state.lost.insert(name)
                 return
             }
-            state.hashes[name] = nil
             state.changeBytes += bytes
             state.changes[name, default: Changes()].events += events
             state.changes[name]?.syncs = syncs
@@ -197,9 +185,10 @@ package final class LastKnownFolder: Sendable {
         }
         guard !lists.isEmpty || !changes.isEmpty else { return }
         var failure: (any Error)?
+        var hasNewNames: Bool = false
         for name in Set(lists.keys).union(changes.keys).sorted(by: >) {
             do {
-                if let list: List = lists[name] { try write(list, as: name) }
+                if let list: List = lists[name], try write(list, as: name) { hasNewNames = true }
                 if let later: Changes = changes[name] { try write(later, to: name) }
             } catch {
                 failure = error
@@ -207,7 +196,7 @@ package final class LastKnownFolder: Sendable {
             }
         }
         do {
-            if !lists.isEmpty, try Files.isPresent(path) { try Files.sync(directory: path) }
+            if hasNewNames, try Files.isPresent(path) { try Files.sync(directory: path) }
         } catch {
             failure = error
         }
@@ -218,25 +207,44 @@ package final class LastKnownFolder: Sendable {
         if let failure { throw failure }
     }
 
-    private func write(_ list: List, as name: String) throws {
-        state.withLock { $0.sizes[name] = nil }
-        var size: Size?
+    /// Whether the folder has changed.
+    private func write(_ list: List, as name: String) throws -> Bool {
+        var size: Size? = state.withLock { $0.sizes.removeValue(forKey: name) }
+        var isSame: Bool = false
         if let content: [KeyValue] = list.content {
-            try Files.makeDirectories(path)
-            size = Size(listed: try file(name).replace(with: content))
+            let hash: Int = Self.hash(content)
+            isSame = size?.hash == hash && Files.exists(file(name).path)
+            if !isSame {
+                try Files.makeDirectories(path)
+                size = Size(listed: try file(name).replace(with: content), hash: hash)
+            }
         } else {
+            size = nil
             Files.remove(file(name).path)
         }
         state.withLock { [size] state in
             state.sizes[name] = size
             if state.lists[name]?.number == list.number { state.lists[name] = nil }
         }
+        return !isSame
+    }
+
+    private static func hash(_ content: [KeyValue]) -> Int {
+        var hasher = Hasher()
+        for entry in content {
+            hasher.combine(entry.key)
+            hasher.combine(entry.modRevision)
+            hasher.combine(entry.value.count)
+            unsafe entry.value.withUnsafeBytes { unsafe hasher.combine(bytes: $0) }
+        }
+        return hasher.finalize()
     }
 
     private func write(_ changes: Changes, to name: String) throws {
         guard var size: Size = state.withLock({ $0.sizes.removeValue(forKey: name) }) else {
             return
         }
+        size.hash = nil
         size.appended += try file(name).append(changes.events, syncs: changes.syncs)
         if size.appended > max(size.listed, 1 << 20), let content = try file(name).read() {
             size = Size(listed: try file(name).replace(with: content))
@@ -249,7 +257,7 @@ package final class LastKnownFolder: Sendable {
         Files.remove(file(name).path)
         state.withLock { state in
             if let next: List = state.lists[name], next.number != failed?.number { return }
-            (state.lists[name], state.changes[name], state.hashes[name]) = (nil, nil, nil)
+            (state.lists[name], state.changes[name]) = (nil, nil)
             state.lost.insert(name)
         }
     }

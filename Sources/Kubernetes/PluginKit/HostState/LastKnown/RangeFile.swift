@@ -16,7 +16,7 @@ package struct RangeFile: Sendable {
     /// is synced.
     package func replace(with keyValues: [KeyValue]) throws -> Int {
         let bytes: Bytes = Self.header + Self.frame(keyValues.map { ($0, true) })
-        let new: String = Files.folder(of: path) + "/.new"
+        let new: String = path + ".new"
         do {
             try Files.write(bytes, to: new, syncs: true)
             try Files.rename(new, to: path)
