@@ -24,6 +24,9 @@ extension Raft {
         public var leaseNanoseconds: UInt64
         /// Varies the election timeouts; replicas of one cluster must differ in it.
         public var seed: UInt64
+        /// Whether messages are left out that say nothing new, or what another one is about to say.
+        /// False only in tests, for comparison.
+        public var savesMessages: Bool = true
 
         public init(
             id: UInt64, electionTicksMin: Int = 6, heartbeatTicks: Int = 1,

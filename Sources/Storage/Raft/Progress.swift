@@ -33,6 +33,10 @@ struct Progress: Sendable {
     private(set) var commitTold: UInt64 = 0
     /// Send an append even if it is empty: its answer shows whether earlier ones were lost.
     private(set) var probeDue = false
+    /// Reads cause many heartbeats; while appends are pipelined, one probe a tick is enough.
+    private var isProbedInTick: Bool = false
+    /// The member's clients wait until it knows that this entry is committed.
+    private var awaited: UInt64 = 0
 
     init(id: UInt64, next: UInt64) {
         self.id = id
@@ -48,6 +52,11 @@ struct Progress: Sendable {
         case .read, .snapshot: false
         }
     }
+
+    mutating func awaits(_ index: UInt64) { awaited = max(awaited, index) }
+
+    /// Whether the member's clients wait for news that this commit index would bring.
+    func isAwaiting(commit: UInt64) -> Bool { commitTold < min(commit, awaited) }
 
     mutating func sent(_ entries: [Entry], commit: UInt64) {
         commitTold = commit
@@ -95,7 +104,9 @@ struct Progress: Sendable {
 
     mutating func heartbeatAnswered(lastIndex: UInt64) {
         isPaused = false
-        if match < lastIndex { probeDue = true }
+        guard match < lastIndex, state != .replicate || !isProbedInTick else { return }
+        probeDue = true
+        isProbedInTick = true
     }
 
     /// The member does not have any more what it acknowledged. What that committed stays so.
@@ -155,6 +166,7 @@ struct Progress: Sendable {
     /// Counts a tick; after four election timeouts without a word from a member that was sent the
     /// whole snapshot, starts probing again.
     mutating func tick(lastIndex: UInt64, electionTicks: Int) {
+        isProbedInTick = false
         if state == .replicate {
             catchUp.tick(match: match, lastIndex: lastIndex, electionTicks: electionTicks)
         } else {

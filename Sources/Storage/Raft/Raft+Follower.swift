@@ -73,7 +73,13 @@ extension Raft {
         }
         for entry in entries { takeEntry(entry) }
         let last = prevIndex + UInt64(entries.count)
+        let commitBefore: UInt64 = log.commit
         log.commit(to: min(commit, Mutant.isOn(.appendCommitsAll) ? log.lastIndex : last))
+        // An append that only brings a commit index needs no second acknowledgement. If the first
+        // one was lost, the leader probes until a probe brings nothing new, and that is answered.
+        let isRepeat: Bool = entries.isEmpty && commit <= last && acknowledged == (term, last)
+        if isRepeat, log.commit > commitBefore, configuration.savesMessages { return }
+        acknowledged = (term, last)
         if Mutant.isOn(.acknowledgesUnsynced) { return send(.appended(index: last), to: sender) }
         sendAfterPersist(.appended(index: last), to: sender)
     }

@@ -28,8 +28,18 @@ extension Raft {
         // Reads gather during a round, because each round wakes every member.
         guard reads.batches.isEmpty else { return }
         reads.startRound(commit: log.commit, at: clock)
-        sendHeartbeats()
+        askForConfirmation()
         releaseReads()
+    }
+
+    /// Asks only those who confirmed the last round, if they are enough. The next tick asks all, so
+    /// a member that has stopped answering holds reads up for one heartbeat interval at most.
+    private mutating func askForConfirmation() {
+        let quickest: [UInt64] = reads.quickest
+        guard configuration.savesMessages, !quickest.isEmpty,
+            membership.isQuorum({ $0 == id || quickest.contains($0) })
+        else { return sendHeartbeats() }
+        for slot in peers.indices where quickest.contains(peers[slot].id) { sendHeartbeat(slot) }
     }
 
     /// False if there is no lease now.
@@ -72,6 +82,7 @@ extension Raft {
         if request.from == id {
             output.reads += request.tokens.map { Read(token: $0, index: index) }
         } else {
+            awaited(index, by: request.from)
             send(.readIndexResponse(index: index, tokens: request.tokens), to: request.from)
         }
     }

@@ -3,7 +3,7 @@ import Basics
 extension Raft {
     /// Sends every member what it lacks, as far as its window allows and one Ready takes.
     mutating func sendAppends() {
-        for slot in peers.indices {
+        for slot in peers.indices where !mayPostponeAppend(slot) {
             var bytes = 0
             while bytes < configuration.readyBytesMax,
                 peers[slot].wantsAppend(
@@ -14,6 +14,27 @@ extension Raft {
             if isHeldByBytes(peers[slot]) { tally.heldAppends += 1 }
         }
     }
+
+    /// Whether an append would be of no use to a member before the next one. What ends the wait is
+    /// under way already: a commit, or a write of this leader's log. No timer is needed.
+    private func mayPostponeAppend(_ slot: Int) -> Bool {
+        guard configuration.savesMessages, log.commit < log.lastIndex, transferee == 0,
+            peers[slot].state == .replicate, !peers[slot].probeDue,
+            peers[slot].commitTold >= membershipBarrier,
+            !peers[slot].isAwaiting(commit: log.commit)
+        else { return false }
+        let next: UInt64 = peers[slot].next
+        // Only a commit index is to be told, and a later one is coming.
+        if next > log.lastIndex { return true }
+        // The member's log is busy with what it was sent, if it is no quicker than the one here.
+        return peers[slot].inflight.count > 0 && log.persisted < next - 1
+            && log.lastIndex - next < Self.postponedEntriesMax
+            && log.cost(from: next, through: log.lastIndex) < Self.postponedBytesMax
+    }
+
+    /// More than this takes a while to send and read, which may as well overlap with the syncs.
+    private static let postponedEntriesMax: UInt64 = 128
+    private static let postponedBytesMax: Int = 64 << 10
 
     /// Returns the bytes of the entries.
     private mutating func sendAppend(_ slot: Int) -> Int {
@@ -93,11 +114,22 @@ extension Raft {
 
     mutating func sendHeartbeats() {
         heartbeatElapsed = 0
-        for peer in peers {
-            let commit =
-                Mutant.isOn(.heartbeatCommitsAll) ? log.commit : min(peer.match, log.commit)
-            send(.heartbeat(commit: commit, read: reads.newestNumber), to: peer.id)
-        }
+        reads.forgetQuickest()
+        for slot in peers.indices { sendHeartbeat(slot) }
+    }
+
+    mutating func sendHeartbeat(_ slot: Int) {
+        let commit: UInt64 =
+            Mutant.isOn(.heartbeatCommitsAll) ? log.commit : min(peers[slot].match, log.commit)
+        send(.heartbeat(commit: commit, read: reads.newestNumber), to: peers[slot].id)
+    }
+
+    /// A member's clients wait for the log as it is now: it hears at once of commits up to there.
+    public mutating func awaited(by member: UInt64) { awaited(log.lastIndex, by: member) }
+
+    mutating func awaited(_ index: UInt64, by member: UInt64) {
+        guard let slot = peers.firstIndex(where: { $0.id == member }) else { return }
+        peers[slot].awaits(index)
     }
 
     /// The shell's report on a stream that `Ready.snapshotsToSend` asked for. After a success the
@@ -115,6 +147,10 @@ extension Raft {
 
     /// Messages to this member were lost, as far as the shell can tell.
     public mutating func unreachable(_ member: UInt64) {
+        if reads.quickest.contains(member) {
+            reads.forgetQuickest()
+            if reads.newestNumber != 0 { sendHeartbeats() }
+        }
         guard role == .leader, let slot = peers.firstIndex(where: { $0.id == member }),
             peers[slot].state == .replicate
         else { return }

@@ -54,6 +54,8 @@ public struct Raft: Sendable {
     // Follower only
     var forwarded: [ForwardedRead] = []
     var installing: SnapshotMeta?
+    /// The end of the last append that was answered, and the term of its leader.
+    var acknowledged: (term: UInt64, index: UInt64) = (0, 0)
     /// The state machine is of no use: nothing is applied until a snapshot has replaced it.
     public internal(set) var wantsSnapshot = false
     /// What this replica acknowledged and lost; see `LostTail` for what it refrains from.

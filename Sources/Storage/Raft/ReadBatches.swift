@@ -29,6 +29,8 @@ struct ReadBatches: Sendable {
     private(set) var waiting: [Request] = []
     private(set) var batches: [Batch] = []
     private(set) var lastNumber: UInt64 = 0
+    /// Who confirmed the last round, if that was after the last heartbeat to all members.
+    private(set) var quickest: [UInt64] = []
 
     /// What a heartbeat asks members to confirm; 0 for nothing.
     var newestNumber: UInt64 { batches.last?.number ?? 0 }
@@ -69,9 +71,13 @@ struct ReadBatches: Sendable {
             membership.isQuorum { $0 == leader || batch.confirmedBy.contains($0) }
                 || Mutant.isOn(.readsWithoutQuorum)
         }.count
+        guard count > 0 else { return [] }
+        quickest = batches[count - 1].confirmedBy
         defer { batches.removeFirst(count) }
         return Array(batches.prefix(count))
     }
+
+    mutating func forgetQuickest() { quickest = [] }
 
     /// Tokens of everything that waits for `member`'s own shell.
     func tokens(of member: UInt64) -> [UInt64] {

@@ -178,6 +178,7 @@ extension ReplicaCore {
         }
         switch raft?.propose(payloads) {
         case .accepted(let first, let term):
+            raft?.awaited(by: peer)
             for (position, number) in numbers.enumerated() {
                 answers.append(
                     PeerAnswer(

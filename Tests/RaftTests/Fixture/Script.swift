@@ -106,7 +106,7 @@ struct Script {
     }
 
     /// `cluster VOTERS [LEARNERS] [inflight=N] [inflight-bytes=N] [bytes=N] [uncommitted=N]
-    /// [lease=N]`
+    /// [lease=N] [saving=0]`
     private func make(_ words: [String]) -> TestCluster {
         var options = TestCluster.Options()
         for word in words {
@@ -118,6 +118,7 @@ struct Script {
             case "uncommitted": options.uncommittedBytes = value
             case "inflight-bytes": options.inflightBytes = value
             case "lease": options.leaseNanoseconds = UInt64(value)
+            case "saving": options.savesMessages = value != 0
             default: break
             }
         }

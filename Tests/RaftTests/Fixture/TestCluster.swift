@@ -21,6 +21,7 @@ struct TestCluster {
         var uncommittedBytes = 1 << 20
         var inflightBytes = 1 << 20
         var leaseNanoseconds: UInt64 = 0
+        var savesMessages = true
     }
 
     init(voters: Int, learners: Int = 0, options: Options = Options()) {
@@ -34,11 +35,12 @@ struct TestCluster {
     /// A replica that knows `membership`; for a new member an empty one.
     mutating func add(_ id: UInt64, membership: Membership) {
         precondition(Int(id) == replicas.count + 1)
-        let configuration = Raft.Configuration(
+        var configuration = Raft.Configuration(
             id: id, electionTicksMin: 10, heartbeatTicks: 1,
             inflightMessagesMax: options.inflight, inflightBytesMax: options.inflightBytes,
             messageBytesMax: options.messageBytes, uncommittedBytesMax: options.uncommittedBytes,
             leaseNanoseconds: options.leaseNanoseconds, seed: 1)
+        configuration.savesMessages = options.savesMessages
         replicas.append(TestReplica(configuration, membership: membership))
     }
 
