@@ -137,6 +137,11 @@ private final class DiskFile: LogFile {
         let start = cached.isEmpty ? offset : min(cached.lowerBound, offset)
         cached = start..<max(cached.upperBound, end)
         guard end > blank.lowerBound, end < blank.upperBound else { return }
+        // The next write is likely to be as large, and to reach past the zeros anyway.
+        guard UInt64(bytes.count) < Self.zerosBytes / 2 else {
+            blank = end..<blank.upperBound
+            return
+        }
         let next = min(blank.upperBound, (end / Self.zerosBytes + 1) * Self.zerosBytes)
         try put(Bytes(repeating: 0, count: Int(next - end)), at: end)
         blank = next..<blank.upperBound

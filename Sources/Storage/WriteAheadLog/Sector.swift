@@ -8,6 +8,7 @@ import Basics
 enum Sector {
     static let byteCount = 512
     static let payloadBytes = 496
+    static let zeros: Bytes = Bytes(repeating: 0, count: byteCount)
 
     /// Little-endian at the end of the sector, before its checksum.
     struct Trailer: Equatable {
@@ -38,13 +39,13 @@ enum Sector {
         (bytes + payloadBytes - 1) / payloadBytes
     }
 
-    /// The payload cut into sectors, sealed.
+    /// The payload cut into sectors, sealed, with room to append one more.
     static func seal(
         _ payload: Bytes, at number: UInt32, sequence: UInt32, durable: UInt32, salt: UInt32
     ) -> Bytes {
         let count = Sector.count(ofPayload: payload.count)
         let total = count * byteCount
-        return unsafe Bytes(unsafeUninitializedCapacity: total) { out, filled in
+        return unsafe Bytes(unsafeUninitializedCapacity: total + byteCount) { out, filled in
             filled = total
             unsafe payload.withUnsafeBytes { raw in
                 for index in 0..<count {

@@ -45,6 +45,7 @@ public final class WriteAheadLog {
     var lastTerm: UInt64
     /// Records that wait for the next write.
     private var pending = Frame.begin(reserving: 0)
+    private static let firstRecordBytes: Int = 4096
 
     /// Opens the log of `files`, or begins one if there is none. A write that a crash tore is
     /// cut off the end; anything else that is not as it was written is damage.
@@ -154,6 +155,9 @@ public final class WriteAheadLog {
     ) throws(LogError) {
         let recordBytes = entries.reduce(32) { $0 + LogRecord.entryHeaderBytes + $1.payload.count }
         try makeRoom(recordBytes)
+        if pending.count == Frame.headerBytes, recordBytes > Self.firstRecordBytes {
+            pending = Frame.begin(reserving: recordBytes)
+        }
         if let hardState, hardState != self.hardState {
             LogRecord.hardState(hardState).write(to: &pending)
             if (hardState.term, hardState.vote) != (self.hardState.term, self.hardState.vote) {
@@ -223,28 +227,31 @@ public final class WriteAheadLog {
     /// Writes what waits as one frame.
     public func flush() throws(LogError) {
         guard pending.count > Frame.headerBytes else { return }
-        let payload = Frame.seal(pending, lastIndex: lastIndex, lastTerm: lastTerm)
-        pending = Frame.begin(reserving: 4096)
+        // Swapped, so that sealing changes it in place.
+        var records: ByteWriter = Frame.begin(reserving: Self.firstRecordBytes)
+        swap(&records, &pending)
+        let payload = Frame.seal(consume records, lastIndex: lastIndex, lastTerm: lastTerm)
         let newest = segments.count - 1
         let offset = segments[newest].usedBytes
         let bytes = Sector.seal(
             payload, at: UInt32(clamping: offset / 512), sequence: segments[newest].sequence,
             durable: UInt32(clamping: durable / 512), salt: salt)
-        try reserve(offset + UInt64(bytes.count))
+        let end: UInt64 = offset + UInt64(bytes.count)
+        let check = UInt32(littleEndianBytes: bytes[(bytes.count - 4)...])
+        try reserve(end)
         if !isVoteWritten { try writeVote() }
-        try write(bytes, at: offset)
-        lastCheck = UInt32(littleEndianBytes: bytes[(bytes.count - 4)...])
-        segments[newest].usedBytes = offset + UInt64(bytes.count)
+        try write(consume bytes, at: offset)
+        lastCheck = check
+        segments[newest].usedBytes = end
     }
 
     /// Writes a frame and, where space is reserved, zeros in the sector behind it: the next frame
     /// begins there, and what the disk did to bytes that nobody reads must not pass for damage of
     /// a frame.
-    func write(_ frame: Bytes, at offset: UInt64) throws(LogError) {
+    func write(_ frame: consuming Bytes, at offset: UInt64) throws(LogError) {
         let end = offset + UInt64(frame.count) + UInt64(Sector.byteCount)
-        let clears = end <= reserved
-        try file.write(
-            clears ? frame + Bytes(repeating: 0, count: Sector.byteCount) : frame, at: offset)
+        if end <= reserved { frame.append(contentsOf: Sector.zeros) }
+        try file.write(frame, at: offset)
     }
 
     func reserve(_ size: UInt64) throws(LogError) {
