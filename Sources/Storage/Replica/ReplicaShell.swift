@@ -195,7 +195,7 @@ final class ReplicaShell: ReplicaEnvironment {
     func publish(_ status: ReplicaStatus) {
         shared.publish(status)
         shared.noteFile(inPlaceBytesMax: inPlaceBytesMax)
-        writeback.advance(shared)
+        writeback.advance(now: .now()) { shared.keyspace.withLock { $0 }?.fileUsage().bytes }
     }
 
     func publish(_ keyspace: Keyspace?) { shared.keyspace.withLock { $0 = keyspace } }
