@@ -105,8 +105,10 @@ final class LogWriter: @unchecked Sendable {
             metrics.logSync.observe(from: syncBegan, to: ended)
             metrics.logWrite.observe(from: began, to: ended)
         }
-        transport.send(written.messages)
-        for report in written.reports(log) { inbox.sendAlways(report) }
+        transport.loop.gather {
+            transport.send(written.messages)
+            for report in written.reports(log) { inbox.sendAlways(report) }
+        }
         coveredBefore = max(coveredBefore, written.coveredBefore)
     }
 }

@@ -18,6 +18,8 @@ import Glibc
     private var woken = 0
     private let limit: Int
     private var isClosed = false
+    /// Called once, in the place of waking the taker.
+    private var standIn: (@Sendable () -> Void)?
 
     init(limit: Int) {
         self.limit = limit
@@ -73,14 +75,45 @@ import Glibc
         assert(isLocked)
         let wakes = !canWait && !items.isEmpty && waiters > woken
         if wakes { woken += 1 }
+        // Every sender tries: one that puts its wake-ups off must not hold up the others.
+        let callsStandIn: Bool = !canWait && standIn != nil
         unsafe pthread_mutex_unlock(mutex)
-        if wakes { WakeBatch.wake(self) }
+        if wakes || callsStandIn { WakeBatch.wake(self) }
     }
 
     /// For assertions only. It cannot tell which thread holds the mutex.
     private var isLocked: Bool { unsafe pthread_mutex_trylock(mutex) == EBUSY }
 
-    func wakeUp() { unsafe pthread_cond_signal(condition) }
+    /// For a taker that does not wait here: the sender of the next item that cannot wait calls
+    /// `standIn`. False, and nothing is called, if there are items already.
+    func whenFilled(_ standIn: @escaping @Sendable () -> Void) -> Bool {
+        unsafe pthread_mutex_lock(mutex)
+        defer { unsafe pthread_mutex_unlock(mutex) }
+        if items.isEmpty { self.standIn = standIn }
+        return items.isEmpty
+    }
+
+    /// Takes back what `whenFilled` was given; false if it is called instead, or has been.
+    func cancelWhenFilled() -> Bool {
+        unsafe pthread_mutex_lock(mutex)
+        defer { unsafe pthread_mutex_unlock(mutex) }
+        return standIn.take() != nil
+    }
+
+    /// As `take`, without waiting.
+    func takeWaiting(into batch: inout [Element]) {
+        batch.removeAll(keepingCapacity: true)
+        unsafe pthread_mutex_lock(mutex)
+        swap(&batch, &items)
+        unsafe pthread_mutex_unlock(mutex)
+    }
+
+    func wakeUp() {
+        unsafe pthread_mutex_lock(mutex)
+        let standIn: (@Sendable () -> Void)? = items.isEmpty ? nil : standIn.take()
+        unsafe pthread_mutex_unlock(mutex)
+        if let standIn { standIn() } else { unsafe pthread_cond_signal(condition) }
+    }
 
     /// Waits once; false when the time is up.
     private func wait(until deadline: MonotonicTime?) -> Bool {

@@ -1,6 +1,7 @@
 public import Basics
 public import Keyspace
 import NIOCore
+import NIOPosix
 public import ReplicaCore
 
 /// A replica of the store in this process: Raft, log, keyspace and the connections to its peers.
@@ -55,10 +56,19 @@ public final class Replica: Sendable {
         }
         let logWriter = LogWriter(
             log: opened.log, inbox: shared.inbox, metrics: configuration.settings.metrics)
-        let transport = try PeerTransport.start(
-            configuration, identity: opened.memberID,
-            isNew: configuration.isNewCluster && opened.isNew && opened.memberID != 0,
-            directory: opened.directory, inbox: shared.inbox)
+        // Of its own: the core runs on it, and what clients do must not hold up heartbeats.
+        let group = MultiThreadedEventLoopGroup(numberOfThreads: 1)
+        configuration.group = group
+        let transport: PeerTransport
+        do throws(ReplicaFailure) {
+            transport = try PeerTransport.start(
+                configuration, identity: opened.memberID,
+                isNew: configuration.isNewCluster && opened.isNew && opened.memberID != 0,
+                directory: opened.directory, inbox: shared.inbox)
+        } catch {
+            group.shutdownGracefully { _ in }
+            throw error
+        }
         logWriter.start(sending: transport)
         let readers = WorkerPool(name: "reader", threads: 2, limit: 100_000)
         let scrubber = ScrubService(configuration.settings, directory, shared)
@@ -68,12 +78,15 @@ public final class Replica: Sendable {
         let core = ReplicaCore(
             configuration.settings, opened, environment: shell, now: MonotonicTime.now())
         let onFailure = configuration.onFailure
-        let runner = CoreRunner(core, opened.directory, shared.inbox) { failure in
+        let runner = CoreRunner(core, opened.directory, shared.inbox, transport) { failure in
             let failure = directory.noteDamage(of: failure)
             directory.noteFailure(failure)
             onFailure(failure)
         }
-        let thread = OSThread.start("replica") { runner.run() }
+        let thread = OSThread.start("replica") {
+            runner.run()
+            try? group.syncShutdownGracefully()
+        }
 
         scrubber.start()
         return Replica(
@@ -227,42 +240,5 @@ public final class Replica: Sendable {
     private func deadline(milliseconds: UInt64? = nil) -> MonotonicTime {
         MonotonicTime.now().advanced(
             milliseconds: milliseconds ?? configuration.requestMilliseconds)
-    }
-}
-
-/// The replica's thread: round after round of its core, the only one that touches it.
-private final class CoreRunner: @unchecked Sendable {
-    // Sendable because it is handed to its thread once.
-    private let core: ReplicaCore
-    private let directory: ReplicaDirectory
-    private let inbox: Mailbox<ReplicaInput>
-    private let onFailure: @Sendable (ReplicaFailure) -> Void
-    private let owner: OwningThread = OwningThread()
-
-    init(
-        _ core: ReplicaCore, _ directory: ReplicaDirectory, _ inbox: Mailbox<ReplicaInput>,
-        _ onFailure: @escaping @Sendable (ReplicaFailure) -> Void
-    ) {
-        self.core = core
-        self.directory = directory
-        self.inbox = inbox
-        self.onFailure = onFailure
-    }
-
-    func run() {
-        owner.assertCurrent()
-        var batch: [ReplicaInput] = []
-        do throws(ReplicaFailure) {
-            try core.begin()
-            while !core.isStopping {
-                inbox.take(into: &batch, until: core.nextRound)
-                try core.step(batch, now: .now())
-            }
-            try core.stop()
-        } catch {
-            core.abandon()
-            if error.isRemoval { directory.markRemoved() }
-            onFailure(error)
-        }
     }
 }

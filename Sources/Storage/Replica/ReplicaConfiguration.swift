@@ -20,6 +20,7 @@ public import ReplicaCore
     public var settings: ReplicaSettings
     /// nil: plaintext, which is for loopback and tests.
     public var tls: PeerTLS?
+    /// For the calls before a replica starts; a running one has an event loop of its own.
     public var group: any EventLoopGroup
     /// Where to listen for peers, if that is not the address that they dial.
     public var peerListener: (host: String, port: Int)?

@@ -90,7 +90,7 @@ public final class ReplicaCore {
     /// Up to where the keyspace was at the last tick.
     private var appliedAtTick: UInt64 = 0
     /// Raft has something for us that this round was too full for.
-    var hasMore = false
+    public internal(set) var hasMore = false
     /// `.stop` came: the caller ends with `stop()`.
     public internal(set) var isStopping = false
     /// Whom this replica followed last, for the metrics.

@@ -36,9 +36,7 @@ package struct ServerProcess {
         DescriptorLimit.raise()
         if options.isWitness { return try await runWitness(until: stop) }
         let group = MultiThreadedEventLoopGroup(numberOfThreads: 2)
-        // What clients do must not hold up heartbeats.
-        let peerGroup = MultiThreadedEventLoopGroup(numberOfThreads: 1)
-        let running = try Replica.start(try configuration(peerGroup))
+        let running = try Replica.start(try configuration(group))
         let store = LocalStore(running)
         let admin: ReplicaAdmin = ReplicaAdmin(
             running, folder: directory.replicaPath(replica.number) + "/snapshots")
@@ -76,7 +74,6 @@ package struct ServerProcess {
         for port in storePorts { await port.stop() }
         running.stop()
         try? await group.shutdownGracefully()
-        try? await peerGroup.shutdownGracefully()
     }
 
     /// A replica and nothing else, but for the ports of metrics if there are any.

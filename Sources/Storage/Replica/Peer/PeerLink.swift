@@ -31,7 +31,8 @@ final class PeerLink: Sendable {
 
     let member: ReplicaMember
     private let tls: PeerTLS?
-    private let eventLoop: any EventLoop
+    private let loop: PeerLoop
+    private var eventLoop: any EventLoop { loop.eventLoop }
     private let notice: @Sendable (String) -> Void
     private let metrics: PeerMetrics
     private let report: @Sendable (Event) -> Void
@@ -68,14 +69,14 @@ final class PeerLink: Sendable {
     private let state: Locked<State>
 
     init(
-        _ member: ReplicaMember, hello: PeerHello, tls: PeerTLS?, eventLoop: any EventLoop,
+        _ member: ReplicaMember, hello: PeerHello, tls: PeerTLS?, loop: PeerLoop,
         metrics: PeerMetrics, notice: @escaping @Sendable (String) -> Void,
         report: @escaping @Sendable (Event) -> Void
     ) {
         self.member = member
         state = Locked(State(hello: hello))
         self.tls = tls
-        self.eventLoop = eventLoop
+        self.loop = loop
         self.metrics = metrics
         self.notice = notice
         self.report = report
@@ -112,7 +113,7 @@ final class PeerLink: Sendable {
             return (true, !state.isFlushScheduled)
         }
         if isTaken { metrics.sentBytes.add(frames.count) } else { metrics.sentFailures.add() }
-        if mustSchedule { eventLoop.execute { self.flush() } }
+        if mustSchedule { loop.run { self.flush() } }
         return isTaken
     }
 

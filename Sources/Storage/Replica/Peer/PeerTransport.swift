@@ -20,7 +20,7 @@ final class PeerTransport: Sendable {
     private let budget: MemoryBudget?
     let notice: @Sendable (String) -> Void
     /// Of all links: a batch for every peer costs one wake-up.
-    private let linkLoop: any EventLoop
+    let loop: PeerLoop
     private let listener: (any Channel)?
 
     private struct State {
@@ -109,7 +109,7 @@ final class PeerTransport: Sendable {
     ) {
         clusterID = configuration.clusterID
         self.own = own
-        linkLoop = loop
+        self.loop = PeerLoop(loop)
         self.directory = directory
         self.inbox = inbox
         self.tls = tls
@@ -161,7 +161,7 @@ final class PeerTransport: Sendable {
 
     private func makeLink(to member: ReplicaMember, _ hello: PeerHello) -> PeerLink {
         PeerLink(
-            member, hello: hello, tls: tls, eventLoop: linkLoop, metrics: metrics(of: member.id),
+            member, hello: hello, tls: tls, loop: loop, metrics: metrics(of: member.id),
             notice: notice
         ) {
             self.report($0, of: member.id)
@@ -214,6 +214,8 @@ final class PeerTransport: Sendable {
             clusterID: clusterID, from: from, to: member.id, toName: member.name,
             token: token, purpose: purpose)
     }
+
+    var hasLinks: Bool { state.withLock { !$0.links.isEmpty } }
 
     var currentLinks: [PeerLink] { state.withLock { $0.links } }
 
