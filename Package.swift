@@ -231,8 +231,8 @@ let layers: KeyValuePairs<String, KeyValuePairs<String, [Target.Dependency]>> = 
             "Store", "Views", crypto, logging, nioCore, nioPosix,
         ],
         "Addresses": [
-            "AddressRecords", "Basics", "Documents", "HostState", "Kinds", "ObjectCache", "Objects",
-            "Reconciling", "Store", "Views", logging,
+            "AddressRecords", "Basics", "Documents", "Host", "HostState", "Kinds", "ObjectCache",
+            "Objects", "Reconciling", "Store", "Views", logging,
         ],
         "ClusterDNS": [
             "Basics", "CLDNS", "ClusterView", "Objects", "PluginSettings", "Views", logging,

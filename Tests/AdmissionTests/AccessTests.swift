@@ -115,7 +115,7 @@ import Views
         }
     }
 
-    @Test func serversShareAndRotateOneAuditLog() throws {
+    @Test func serversShareAndRotateOneAuditLog() async throws {
         let folder: String = "/tmp/martlet-audit-\(UInt64.random(in: .min ... .max))"
         try Host.Files.makeDirectories(folder)
         defer { Host.Files.remove(folder) }
@@ -124,7 +124,7 @@ import Views
                 path: folder + "/log", policy: AuditPolicy(), bytesMax: 1, backups: 2, log: .silent)
         }
         for number in 0..<5 {
-            AuditRecord(
+            await AuditRecord(
                 logs[number % 2], .anonymous, AccessRequest(verb: "get", path: "/"), version: "",
                 uri: "/\(number)", userAgent: nil, source: nil)?.write(.complete)
         }

@@ -24,16 +24,19 @@ struct OneMember: StoreAdmin {
                     token: 1, bytes: UInt64(Self.snapshotBytes), revision: store.revision)))
     }
 
-    func readSnapshot(_ token: UInt64, offset: UInt64, count: Int) -> Result<Bytes, StoreError> {
+    func readSnapshot(
+        _ token: UInt64, offset: UInt64, count: Int,
+        _ done: @escaping @Sendable (Result<Bytes, StoreError>) -> Void
+    ) {
         let rest = UInt64(Self.snapshotBytes) - min(offset, UInt64(Self.snapshotBytes))
-        return .success(Bytes(repeating: 7, count: min(count, Int(rest))))
+        done(.success(Bytes(repeating: 7, count: min(count, Int(rest)))))
     }
 
     func openCopy(_ done: @escaping @Sendable (Result<OpenedSnapshot, StoreError>) -> Void) {
         openSnapshot(.martlet, done)
     }
 
-    func closeSnapshot(_ token: UInt64) {}
+    func closeSnapshot(_ token: UInt64, _ done: @escaping @Sendable () -> Void) { done() }
 
     func readCopy(
         _ request: RangeRequest,

@@ -98,19 +98,19 @@ public enum AdminService {
                 let token: UInt64 = try reader.readLittleEndian("token")
                 let offset: UInt64 = try reader.readLittleEndian("offset")
                 let count: UInt32 = try reader.readLittleEndian("count")
-                let bytes = admin.readSnapshot(
-                    token, offset: offset, count: min(Int(count), snapshotReadBytesMax))
-                reply(bytes.mapError { GRPCStatus($0) })
+                admin.readSnapshot(
+                    token, offset: offset, count: min(Int(count), snapshotReadBytesMax)
+                ) { bytes in reply(bytes.mapError { GRPCStatus($0) }) }
             } catch {
                 reply(GRPCStatus(.invalidArgument, "\(error)"))
             }
         }
         router.unary(closeSnapshotPath, rootOf: access) { request, _, reply in
             var reader = ByteReader(request)
-            if let token: UInt64 = try? reader.readLittleEndian("token") {
-                admin.closeSnapshot(token)
+            guard let token: UInt64 = try? reader.readLittleEndian("token") else {
+                return reply(Bytes())
             }
-            reply(Bytes())
+            admin.closeSnapshot(token) { reply(Bytes()) }
         }
     }
 }

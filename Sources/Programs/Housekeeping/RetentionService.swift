@@ -47,7 +47,8 @@ package struct RetentionService: Sendable {
             try? await Task.sleep(for: .milliseconds(retention.tickMilliseconds))
             if Task.isCancelled || last.milliseconds(since: lastSave) >= saveMilliseconds {
                 // A failed save only keeps history longer after a restart.
-                try? Files.save(path, retention.saved.bytes(), mode: 0o600)
+                let saved: Bytes = retention.saved.bytes()
+                try? await onThread { [path] in try Files.save(path, saved, mode: 0o600) }
                 lastSave = last
             }
         }

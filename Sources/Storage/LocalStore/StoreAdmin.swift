@@ -16,11 +16,11 @@ public protocol StoreAdmin: Sendable {
     /// Up to `count` bytes from `offset` on; none at the end. `notFound` when the snapshot is not
     /// kept any more.
     func readSnapshot(
-        _ token: UInt64, offset: UInt64, count: Int
-    ) -> Result<Bytes, StoreError>
+        _ token: UInt64, offset: UInt64, count: Int,
+        _ done: @escaping @Sendable (Result<Bytes, StoreError>) -> Void)
 
     /// The snapshot is not wanted any more.
-    func closeSnapshot(_ token: UInt64)
+    func closeSnapshot(_ token: UInt64, _ done: @escaping @Sendable () -> Void)
 
     /// Changes the members, through the leader. Answers the id of the member that was asked for.
     func changeMembers(

@@ -41,6 +41,8 @@ final class DatabaseTransfer: @unchecked Sendable {
 
     /// As etcd's.
     private static let pieceBytes = 32 << 10
+    /// Several pieces are read at once, because each read goes to another thread and back.
+    private static let readBytes: Int = 8 * pieceBytes
 
     private let headers: HeaderSource
     private let admin: any StoreAdmin
@@ -77,17 +79,31 @@ final class DatabaseTransfer: @unchecked Sendable {
 
     private func close() {
         assert(stream.eventLoop.inEventLoop)
-        if let opened { admin.closeSnapshot(opened.token) }
+        if let opened { admin.closeSnapshot(opened.token) {} }
         opened = nil
     }
 
     private func sendOn() {
         assert(stream.eventLoop.inEventLoop)
         guard !isOver, let opened else { return }
-        while offset < opened.bytes {
-            guard stream.isWritable else { return stream.whenWritable { self.sendOn() } }
-            switch admin.readSnapshot(opened.token, offset: offset, count: Self.pieceBytes) {
-            case .success(let piece) where !piece.isEmpty:
+        guard offset < opened.bytes else {
+            isOver = true
+            self.opened = nil
+            return admin.closeSnapshot(opened.token) { self.stream.finish(.ok) }
+        }
+        guard stream.isWritable else { return stream.whenWritable { self.sendOn() } }
+        admin.readSnapshot(opened.token, offset: offset, count: Self.readBytes) { result in
+            self.stream.eventLoop.execute { self.send(result) }
+        }
+    }
+
+    private func send(_ read: Result<Bytes, StoreError>) {
+        assert(stream.eventLoop.inEventLoop)
+        guard !isOver, let opened else { return }
+        switch read {
+        case .success(let bytes) where !bytes.isEmpty:
+            for start in stride(from: 0, to: bytes.count, by: Self.pieceBytes) {
+                let piece = Bytes(bytes[start...].prefix(Self.pieceBytes))
                 offset += UInt64(piece.count)
                 var message = ProtobufWriter(reserving: piece.count + 64)
                 message.write(2, opened.bytes - offset)
@@ -96,13 +112,11 @@ final class DatabaseTransfer: @unchecked Sendable {
                 // etcd sends no header. Last, it leaves the start of the gateway's lines as etcd's.
                 message.write(1, headers.header(revision: opened.revision))
                 stream.send(message.bytes)
-            case .success: return fail(StoreError(.corrupt, "the snapshot ends early"))
-            case .failure(let error): return fail(error)
             }
+            sendOn()
+        case .success: fail(StoreError(.corrupt, "the snapshot ends early"))
+        case .failure(let error): fail(error)
         }
-        isOver = true
-        close()
-        stream.finish(.ok)
     }
 
     private func fail(_ error: StoreError) {

@@ -1,4 +1,5 @@
 import Basics
+import Dispatch
 import Documents
 import Glibc
 import Host
@@ -6,7 +7,8 @@ public import Logging
 
 /// A file of audit events, one JSON object a line, rotated by size.
 ///
-/// Events are written on the request's task, so there is no queue that could overflow.
+/// Events are written on a queue of its own, because the file's lock and the disk can block. Each
+/// request waits for its event, so the queue holds at most one for each open request.
 public final class AuditLog: Sendable {
     private struct File {
         var descriptor: Int32 = -1
@@ -19,6 +21,7 @@ public final class AuditLog: Sendable {
     private let backups: Int
     private let log: Logger
     private let file = Locked(File())
+    private let queue: DispatchQueue = DispatchQueue(label: "audit")
 
     /// Rotated files are named `path.1` (the newest) to `path.BACKUPS`.
     public init(
@@ -39,8 +42,17 @@ public final class AuditLog: Sendable {
     deinit { file.withLock { _ = close($0.descriptor) } }
 
     /// A failure is reported once in the server's log, and does not fail the request.
-    func append(_ event: JSON) {
+    func append(_ event: JSON) async {
         let line: Bytes = event.bytes() + [0x0a]
+        await withCheckedContinuation { continuation in
+            queue.async {
+                self.store(line)
+                continuation.resume()
+            }
+        }
+    }
+
+    private func store(_ line: Bytes) {
         file.withLock { file in
             do {
                 try write(line, to: &file)

@@ -51,7 +51,7 @@ public final class AuditRecord {
         if level == .requestResponse { event["responseObject"] = response().map(trimmed) }
     }
 
-    public func write(_ stage: AuditPolicy.Stage, status: JSON? = nil) {
+    public func write(_ stage: AuditPolicy.Stage, status: JSON? = nil) async {
         guard !decision.omittedStages.contains(stage.rawValue) else { return }
         event["stage"] = .string(stage.rawValue)
         event["stageTimestamp"] = .string(WallTime.now().rfc3339Micro)
@@ -59,7 +59,7 @@ public final class AuditRecord {
         for (key, value) in AuditAnnotations.current.get()?.all ?? [:] {
             event.set(.string(value), at: "annotations", key)
         }
-        log.append(event)
+        await log.append(event)
     }
 
     private func trimmed(_ body: JSON) -> JSON {

@@ -42,10 +42,10 @@ extension APIServer {
                 throw APIError.unauthorized
             }
         } catch {
-            audit?.begin(user, action)
+            await audit?.begin(user, action)
             throw error
         }
-        audit?.begin(user, action)
+        await audit?.begin(user, action)
         if let target = head.headers.impersonatedUser {
             user = try await access.impersonate(target, by: user)
             audit?.setImpersonated(user)
@@ -73,7 +73,7 @@ extension APIServer {
         }
         if isInteractive || action.verb == "watch" || ["log", "proxy"].contains(action.subresource)
         {
-            audit?.record?.write(.started)
+            await audit?.record?.write(.started)
         }
         return user
     }

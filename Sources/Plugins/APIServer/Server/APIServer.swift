@@ -227,7 +227,7 @@ public final class APIServer: Sendable {
             flowControl.release(claim)
             response?.name(claim.uids)
         }
-        audit?.end(&response, failure)
+        await audit?.end(&response, failure)
         // The request itself may have loaded a custom kind.
         let served =
             kind ?? Kinds.find(group: info.group, version: info.version, plural: info.resource)

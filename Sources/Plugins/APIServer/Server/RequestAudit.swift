@@ -26,10 +26,10 @@ final class RequestAudit {
         touched = info.isHistoryCall ? TouchedObjects() : nil
     }
 
-    func begin(_ user: UserInfo, _ action: AccessRequest) {
+    func begin(_ user: UserInfo, _ action: AccessRequest) async {
         self.user = user
         record = makeRecord(action, version: info.version)
-        record?.write(.received)
+        await record?.write(.received)
     }
 
     func setImpersonated(_ target: UserInfo) {
@@ -49,8 +49,8 @@ final class RequestAudit {
     }
 
     /// Writes the last event before the client gets `response`, which is nil after a stream.
-    func end(_ response: inout APIResponse?, _ error: APIError?) {
-        for entry in touched?.entries ?? [] { write(entry, error) }
+    func end(_ response: inout APIResponse?, _ error: APIError?) async {
+        for entry in touched?.entries ?? [] { await write(entry, error) }
         guard let record else { return }
         response?.headers.set("audit-id", record.id)
         let code: Int = error?.code ?? response?.status ?? 200
@@ -67,18 +67,18 @@ final class RequestAudit {
             record.setBodies(request: Self.decode(request.body), response: Self.decode(body))
         }
         let success: JSON = ["metadata": [:], "code": .integer(Int64(code))]
-        record.write(.complete, status: error?.status ?? success)
+        await record.write(.complete, status: error?.status ?? success)
     }
 
     /// Logs a part of a history call as the REST request with the same effect.
-    private func write(_ entry: TouchedObjects.Entry, _ error: APIError?) {
+    private func write(_ entry: TouchedObjects.Entry, _ error: APIError?) async {
         guard let record = makeRecord(entry.access, version: entry.version, shortensURI: true)
         else { return }
         if let impersonated { record.setImpersonated(impersonated) }
         let failure: APIError? = entry.isCommitted ? nil : error
         let success: JSON = ["metadata": [:], "code": entry.access.verb == "create" ? 201 : 200]
-        AuditAnnotations.current.withValue(AuditAnnotations()) {
-            record.write(.received)
+        await AuditAnnotations.current.withValue(AuditAnnotations()) {
+            await record.write(.received)
             for (key, value) in entry.annotations { AuditAnnotations.add(key, value) }
             AuditAnnotations.add(
                 "authorization.k8s.io/decision", entry.isAllowed ? "allow" : "forbid")
@@ -89,7 +89,7 @@ final class RequestAudit {
             // The message may quote another object, for which the policy has another level.
             var status: JSON? = failure?.status
             for key in ["message", "details"] { status?[key] = nil }
-            record.write(.complete, status: status ?? success)
+            await record.write(.complete, status: status ?? success)
         }
     }
 

@@ -1,6 +1,6 @@
 package import Basics
-import Dispatch
 import Glibc
+import Host
 
 /// The sockets through which a host asks and tells its neighbours about addresses. They are opened
 /// when needed, and need root. Opening and closing may block for some milliseconds.
@@ -41,13 +41,7 @@ package struct Neighbours {
         guard let link = Link.all()?.first(where: { $0.reaches(address) }),
             !link.addresses.contains(address)
         else { return true }
-        return await withCheckedContinuation { (done: CheckedContinuation<Bool, Never>) in
-            DispatchQueue.global().async {
-                do { done.resume(returning: try machine(with: address, on: link) != nil) } catch {
-                    done.resume(returning: true)
-                }
-            }
-        }
+        return (try? await onThread { try machine(with: address, on: link) != nil }) ?? true
     }
 
     mutating func probe(_ address: IPAddress, on link: Link) throws(LinkError) {

@@ -156,9 +156,13 @@ public final class CRIRuntime: ContainerRuntime {
         let tags: [String] = try await images.list().flatMap(\.tags)
         if tags.contains(BuiltInImages.sandbox), tags.contains(BuiltInImages.busybox) { return }
         let folder: String = daemon.files.run + "/build"
-        defer { Files.remove(folder) }
-        let archive: String = try await host.blocking { try BuiltInImages.build(in: folder) }
-        _ = try await images.importArchive(archive)
+        var failure: (any Error)?
+        do {
+            let archive: String = try await host.blocking { try BuiltInImages.build(in: folder) }
+            _ = try await images.importArchive(archive)
+        } catch { failure = error }
+        try await onOwnThread { Files.remove(folder) }
+        if let failure { throw failure }
     }
 
     private func adopt() async throws {
@@ -224,8 +228,10 @@ public final class CRIRuntime: ContainerRuntime {
         client.close()
         await daemon?.stop()
         if state.value.hasStoppedEverything {
-            daemon?.removeState()
-            mapping.cgroups.removeAll()
+            try? await onOwnThread { [daemon, mapping] in
+                daemon?.removeState()
+                mapping.cgroups.removeAll()
+            }
         }
         try? await host.pool.shutdownGracefully()
     }

@@ -83,7 +83,7 @@ package actor HostMembership {
             var request = JoinRequest(host.identity)
             request.clusterID = hexadecimal(try directory.readLayout().clusterID)
             (request.rotation, request.isSettled) = (rotation, isSettled)
-            try accept(try await send(request))
+            try await accept(try await send(request))
             if request.isSettled == true { isRotationReported = true }
             lastFailure = ""
             return true
@@ -135,7 +135,7 @@ package actor HostMembership {
         }
     }
 
-    private func accept(_ response: JoinResponse) throws {
+    private func accept(_ response: JoinResponse) async throws {
         let layout: ClusterLayout = try directory.readLayout()
         if host.identity.role == .server, !layout.isRestored, layout.externalStore == nil,
             response.cluster.clusterID != hexadecimal(layout.clusterID)
@@ -150,12 +150,14 @@ package actor HostMembership {
             for (name, content) in response.files {
                 authorities.files[name] = String(decoding: content, as: UTF8.self)
             }
-            return try authorities.submit(to: directory)
+            return try await onThread { [authorities, directory] in
+                try authorities.submit(to: directory)
+            }
         }
         // What a server signs at another step may not be trusted for long.
         let isCurrent: Bool = response.rotation ?? 0 == newest
         if isCurrent, isRenewalDue {
-            try directory.install(response.files)
+            try await onThread { [directory] in try directory.install(response.files) }
             log.info("renewed the node's certificates")
         }
         // The supervisor also writes the file.
@@ -165,7 +167,7 @@ package actor HostMembership {
         if isCurrent { updated.identity.proof = response.proof }
         if host.identity.role == .agent { updated.disabled = response.cluster.disabled }
         if updated.identity != stored.identity || updated.disabled != stored.disabled {
-            try updated.write(to: directory)
+            try await onThread { [updated, directory] in try updated.write(to: directory) }
         }
         let hasMoved: Bool = updated.identity.podCIDR != host.identity.podCIDR
         host = updated

@@ -105,7 +105,7 @@ package final class BackupSchedule: Sendable {
         do {
             try await body()
             state.withLock { $0.failures[step] = nil }
-            try? BackupFailures(directory).note(nil, of: step)
+            try? await onThread { [self] in try BackupFailures(directory).note(nil, of: step) }
         } catch {
             let message: String = CommandError(wrapping: error).message
             let retry = MonotonicTime.now().advanced(milliseconds: min(everySeconds, 300) * 1000)

@@ -1,4 +1,5 @@
 import Basics
+import Dispatch
 import Host
 import Housekeeping
 import Keyspace
@@ -12,6 +13,8 @@ import Supervisor
 struct ReplicaAdmin: StoreAdmin {
     private let replica: Replica
     private let spool: SnapshotSpool
+    /// For reading and removing the spool's files, which callers on event loops ask for.
+    private let files: DispatchQueue = DispatchQueue(label: "snapshot-files")
 
     /// - Parameter folder: for snapshots that are being read.
     init(_ replica: Replica, folder: String) {
@@ -41,13 +44,17 @@ struct ReplicaAdmin: StoreAdmin {
     }
 
     func readSnapshot(
-        _ token: UInt64, offset: UInt64, count: Int
-    ) -> Result<Bytes, StoreError> {
-        spool.read(token, offset: offset, count: count)
+        _ token: UInt64, offset: UInt64, count: Int,
+        _ done: @escaping @Sendable (Result<Bytes, StoreError>) -> Void
+    ) {
+        files.async { done(spool.read(token, offset: offset, count: count)) }
     }
 
-    func closeSnapshot(_ token: UInt64) {
-        spool.close(token)
+    func closeSnapshot(_ token: UInt64, _ done: @escaping @Sendable () -> Void) {
+        files.async {
+            spool.close(token)
+            done()
+        }
     }
 
     func hash(

@@ -23,6 +23,9 @@ final class PeerAcceptor: ChannelInboundHandler {
     private var reader = PeerFrameReader()
     /// Of the peer, once it has said hello.
     private var metrics: PeerMetrics?
+    /// Frames of a snapshot that are not in its file yet.
+    private var unwrittenFrames: Int = 0
+    private static let unwrittenFramesMax: Int = 4
 
     init(_ transport: PeerTransport) {
         self.transport = transport
@@ -90,12 +93,39 @@ final class PeerAcceptor: ChannelInboundHandler {
                 throw PeerProtocolError("\(error)")
             }
         case .snapshot(let receiver):
-            guard let outcome = try receiver.take(frame) else { return }
-            state = .ended
-            finish(receiver, outcome, context)
+            if frame.kind == .snapshotEnd { state = .ended }
+            pass(frame, to: receiver, context)
         case .ended:
             break
         }
+    }
+
+    /// Reading pauses while the disk is behind, so the disk sets the sender's pace.
+    private func pass(
+        _ frame: PeerFrame, to receiver: SnapshotReceiver, _ context: ChannelHandlerContext
+    ) {
+        countUnwritten(1, context)
+        let loopBound = NIOLoopBound((self, context), eventLoop: context.eventLoop)
+        receiver.take(frame) { result in
+            loopBound.eventLoop.execute {
+                let (acceptor, context) = loopBound.value
+                acceptor.countUnwritten(-1, context)
+                switch result {
+                case .success(nil): break
+                case .success(let end?): acceptor.finish(receiver, end, context)
+                case .failure(let error):
+                    acceptor.metrics?.receivedFailures.add()
+                    acceptor.refuse("\(error)", context)
+                }
+            }
+        }
+    }
+
+    private func countUnwritten(_ change: Int, _ context: ChannelHandlerContext) {
+        unwrittenFrames += change
+        let reads: Bool = unwrittenFrames < Self.unwrittenFramesMax
+        // It fails only on a channel that is closed.
+        try? context.channel.syncOptions?.setOption(.autoRead, value: reads)
     }
 
     private func takeMessage(

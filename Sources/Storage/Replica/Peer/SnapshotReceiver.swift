@@ -1,11 +1,12 @@
 import Basics
+import Dispatch
 import Keyspace
 import ReplicaCore
 
 /// Takes a snapshot that a peer streams.
 final class SnapshotReceiver: @unchecked Sendable {
-    // Sendable because it is used on its event loop until the end of the stream, and by one
-    // checking thread afterwards.
+    // Sendable because it is used on `queue` until the end of the stream, and by one checking
+    // thread afterwards.
 
     /// What the last frame says.
     struct End: Sendable {
@@ -17,6 +18,9 @@ final class SnapshotReceiver: @unchecked Sendable {
     private let intake: SnapshotIntake
     private let notice: @Sendable (String) -> Void
     private let use: ExclusiveUse = ExclusiveUse()
+    /// Writing blocks, and the event loop also carries the heartbeats.
+    private let queue: DispatchQueue = DispatchQueue(label: "snapshot-in")
+    private var hasFailed: Bool = false
 
     /// nil if the file cannot be made.
     init?(
@@ -32,8 +36,18 @@ final class SnapshotReceiver: @unchecked Sendable {
 
     var resumePoint: SnapshotResumePoint { intake.resumePoint }
 
-    /// Takes a frame; not nil after the last.
-    func take(_ frame: PeerFrame) throws(PeerProtocolError) -> End? {
+    /// Takes frames in order, and answers on another thread: with an `End` for the last one. The
+    /// frames after a failure are dropped without an answer.
+    func take(
+        _ frame: PeerFrame, _ done: @escaping @Sendable (Result<End?, PeerProtocolError>) -> Void
+    ) {
+        queue.async {
+            guard !self.hasFailed else { return }
+            done(Result { () throws(PeerProtocolError) in try self.write(frame) })
+        }
+    }
+
+    private func write(_ frame: PeerFrame) throws(PeerProtocolError) -> End? {
         use.begin()
         defer { use.end() }
         do {
@@ -52,6 +66,7 @@ final class SnapshotReceiver: @unchecked Sendable {
             }
             return nil
         } catch {
+            hasFailed = true
             if intake.isOutOfRoom { notice("the snapshot of \(name) is refused: \(error)") }
             throw PeerProtocolError("\(error)")
         }
@@ -59,10 +74,11 @@ final class SnapshotReceiver: @unchecked Sendable {
 
     /// The stream ended too early.
     func interrupted() {
-        use.begin()
-        defer { use.end() }
-        intake.interrupt()
-        notice("the snapshot of \(name) is cut off")
+        queue.async { [self] in
+            guard !hasFailed else { return }
+            intake.interrupt()
+            notice("the snapshot of \(name) is cut off")
+        }
     }
 
     /// Checks the whole and prepares a keyspace of it.
