@@ -29,7 +29,7 @@ public struct IngressOptions: Sendable {
     public var joinedAddress: String?
     /// Whether a Gateway that cannot share the host's address gets one of a local pool.
     public var hasLocalPool: Bool = false
-    /// The load balancers whose word on a client's address and scheme is believed.
+    /// The load balancers that are trusted to report a client's address and scheme.
     public var trustedProxies: [IPNetwork] = []
     /// Whether their connections start with a header of the PROXY protocol.
     public var readsProxyHeader: Bool = false

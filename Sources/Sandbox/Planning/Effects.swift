@@ -146,7 +146,7 @@ final class Effects {
             ]
             item["pods"] = .array(pods)
             item["blocked"] = .array(messages.map(JSON.string))
-            // A DaemonSet has no business on a node that is gone.
+            // A DaemonSet needs no pod on a node that is gone.
             let bad: [JSON] =
                 ["pending", "unready", "blocked"] + (item["kind"] == "DaemonSet" ? [] : ["lost"])
             let fails: Bool = pods.contains {

@@ -88,8 +88,8 @@ package struct Rehearsal {
             }
     }
 
-    /// Drops what happens without the change too, and forgives the trouble that a workload has
-    /// anyway. The change answers for all that happens to its `own` objects.
+    /// Drops what happens without the change too, and the problems that a workload has anyway.
+    /// Everything that happens to the `own` objects is attributed to the change.
     private static func subtract(
         _ baseline: Trial.Result, from result: inout Trial.Result, keeping own: Set<[String]>
     ) {

@@ -8,7 +8,7 @@ import Tokens
 /// What authentication, authorization, classification and negotiation decided about requests that
 /// differ only in the name of their object. See docs/reference/access.md.
 final class Clearance: Sendable {
-    /// All of a request that those steps look at, but the name.
+    /// Everything in a request that those steps read, except the object's name.
     struct Key: Sendable {
         let method: String
         let path: String
@@ -103,7 +103,7 @@ final class Clearance: Sendable {
         }
     }
 
-    /// What the decisions rest on. Each use checks that it still holds.
+    /// The state that the decisions depend on. Each use checks that it still holds.
     struct Grounds: Sendable {
         /// Nil for a certificate.
         let token: TokenService.Standing?

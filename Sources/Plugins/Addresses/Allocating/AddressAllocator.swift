@@ -99,7 +99,8 @@ package struct AddressAllocator: Reconciler {
         var assignment: Assignment = makeAssignment(objects, uptime: view.uptime)
         let earlierSilences: [IPAddress: MonotonicTime] = silences
         silences = [:]
-        // Those who ask for an address come first, so that no other gets it by chance.
+        // Services that ask for a specific address come first, so that no other Service gets it by
+        // chance.
         let asks: (Object) -> Bool = { !ServiceAddress.wishes(of: $0).isEmpty }
         for service in objects.filter(asks) + objects.filter({ !asks($0) }) {
             let old: [ServiceAddress] = ServiceAddress.all(of: service)

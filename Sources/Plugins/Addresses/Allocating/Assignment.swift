@@ -30,7 +30,8 @@ struct Assignment {
     }
 
     /// The Service's records: those that it keeps, new ones, or the reason why it gets none. It
-    /// keeps an address that clients may know until it gets another, whatever its pool or wish is.
+    /// keeps an address that clients may know until it gets another, even if the pool or its own
+    /// request has changed.
     mutating func choose(
         for service: Object, from given: Result<AddressPool, AddressPool.Invalid>?
     ) -> [ServiceAddress] {
@@ -97,7 +98,7 @@ struct Assignment {
         return Self.assigned(free)
     }
 
-    /// All wishes or none.
+    /// A Service gets all the addresses that it asks for, or none.
     private mutating func grant(
         _ wishes: [String], to service: ObjectReference, _ families: [IPFamily],
         _ held: [ServiceAddress], _ pool: AddressPool

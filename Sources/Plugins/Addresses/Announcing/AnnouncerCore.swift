@@ -90,10 +90,11 @@ package struct AnnouncerCore: Sendable {
     private static let confirmationAgeMax: UInt64 = 1_000
     private static let probePause: UInt64 = 100
     private static let writePause: UInt64 = 500
-    /// Longer than a former holder can keep an address. Whoever answers then is a stranger.
+    /// Longer than a former holder can keep an address. A machine that still answers after that is
+    /// not of this cluster.
     private static let strangerAge: UInt64 = 5_000
     private static let strangerProbePause: UInt64 = 300
-    /// Longer than hosts differ in opening a new port.
+    /// Longer than the delay between the first and the last host opening a new port.
     private static let takeoverAge: UInt64 = 3_000
 
     private let host: String
@@ -200,7 +201,7 @@ package struct AnnouncerCore: Sendable {
             if isHeld, isWanted { keep(&entry, address, now, &effects) }
         }
         guard releases else { return }
-        // The session's calls keep the steps coming, should this write fail.
+        // If this write fails, the session's renewals cause further steps, which repeat it.
         needsSession = true
         guard entry.nextWrite <= now else { return }
         entry.nextWrite = now.advanced(milliseconds: Self.writePause)

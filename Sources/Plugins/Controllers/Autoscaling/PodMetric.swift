@@ -84,7 +84,7 @@ struct PodMetric {
         }
         guard measured.pods > 0 else { throw MetricError("no ready pod has a sample for \(name)") }
         guard measured.weight > 0 else { throw MetricError("the requests for \(name) are zero") }
-        // Pods without a usable sample are assumed to speak against the change.
+        // Pods without a usable sample get the value that works against the change.
         let grows: Bool = ratio(measured) > 1
         var all: Group = measured
         if grows {

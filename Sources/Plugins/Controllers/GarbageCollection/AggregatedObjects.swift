@@ -48,7 +48,7 @@ final class AggregatedObjects: Sendable {
         apis(holdingUp: namespace.uid, in: view) { $0.namespaces.contains(namespace.name) }
     }
 
-    /// Why the objects of an API cannot be listed now; nil if nothing is known against it.
+    /// Why the objects of an API cannot be listed now; nil if no failure is known.
     func outage(of apiVersion: String, in view: ClusterView) -> String? {
         let service: Object? = view.all(.apiService).first { Self.apiVersion(of: $0) == apiVersion }
         if let status: JSON = service?.status, !status.conditionIsTrue("Available") {

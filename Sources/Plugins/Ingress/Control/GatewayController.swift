@@ -181,7 +181,7 @@ actor GatewayController {
         for await _ in changed.stream {
             settle()
             let wanted: Set<ListenerSocket> = plan.wantedPorts
-            // After a restart, no client gets the answer of a listener that is not meant for it.
+            // This keeps clients from reaching the wrong listener after a restart.
             hasLoaded = hasLoaded || plan.isLoaded
             unpublished.formUnion(plan.takeStaleStatuses())
             await proxy.update(plan.router)

@@ -12,7 +12,8 @@ struct GatewayAddresses: Sendable {
     /// The message of `Programmed` for a Gateway that has left the hosts' addresses.
     static let ownNote: String = "at an address of the pool"
 
-    /// Where its listeners are opened. A wish that is not granted takes none away.
+    /// Where its listeners are opened. Asking in vain for another address does not remove any of
+    /// these.
     let assigned: [IPAddress]
     /// Those that clients can reach.
     let served: [IPAddress]

@@ -107,7 +107,8 @@ struct RouteTable: Sendable {
         if !budget.costs.isEmpty { budgets[reference.namespace] = budget }
     }
 
-    /// Admits each route that fits beside the older ones. Returns those whose lot has changed.
+    /// Admits each route that fits beside the older ones. Returns those that are newly admitted or
+    /// refused.
     mutating func admit(in namespace: String) -> Set<ObjectReference> {
         guard let budget = budgets[namespace] else { return [] }
         var refused: Set<ObjectReference> = []

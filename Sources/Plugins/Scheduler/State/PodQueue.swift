@@ -50,7 +50,8 @@ struct PodQueue: Sendable {
     private var lanes: [String: [Rank: Lane]] = [:]
     /// By namespace and priority.
     private var accounts: [String: [Int64: Account]] = [:]
-    /// The least work among the namespaces in line. One that returns starts there at the least.
+    /// The least work among the namespaces in line. One that returns starts with at least this
+    /// much.
     private var level: Int = 0
     /// The next turns, the first one last.
     private var turns: [(namespace: String, rank: Rank, work: Int)] = []

@@ -2,7 +2,8 @@ import Basics
 import EtcdAPI
 import ReplicaCore
 
-/// What a member that has converted etcd's data makes of the others' words while it waits for them.
+/// Evaluates the other members' reports while a member that has converted etcd's data waits for
+/// them.
 final class ConversionMeeting: Sendable {
     private let contents: EtcdDirectory.Contents
     private let hasMet: Locked<Bool> = Locked(false)

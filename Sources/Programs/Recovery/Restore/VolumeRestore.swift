@@ -12,7 +12,7 @@ package struct VolumeRestore {
     private(set) var server: String = ""
     /// Of the volumes that are in place.
     private var restored: [VolumePlace: VolumeOutcome] = [:]
-    /// What the backup's list says of the others, and what goes for those that it does not name.
+    /// What the backup's list says of the others, and what applies to those that it does not name.
     private var listed: [VolumePlace: VolumeOutcome] = [:]
     private var unlisted: String = "a snapshot holds no volumes"
     private var unreadable: [String] = []

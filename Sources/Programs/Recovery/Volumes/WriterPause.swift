@@ -111,7 +111,7 @@ package final class WriterPause {
         return frozen.isEmpty
     }
 
-    /// Whether the target has come to rest.
+    /// Whether the target has stopped running.
     private func advance(_ target: Target) throws -> Bool {
         switch target {
         case .freezer(let file):

@@ -4,7 +4,7 @@ import Documents
 package import Objects
 import Views
 
-/// A container runtime that only keeps books. Its containers outlive the agent.
+/// A container runtime that records state and runs nothing. Its containers outlive the agent.
 package final class SimulatedRuntime {
     /// A pod's sandbox and the last two attempts of each container.
     package struct Pod {

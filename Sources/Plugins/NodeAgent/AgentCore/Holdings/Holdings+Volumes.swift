@@ -3,7 +3,7 @@ import ClusterMutants
 import Kinds
 import Views
 
-/// The way of a CSI or NFS volume to its pod and back.
+/// The steps that mount a CSI or NFS volume for a pod, and those that unmount it.
 extension Holdings {
     mutating func mount(_ use: VolumeUse, pod: String) {
         request(.mount(use), subject: CSIMount(use)?.identity.uniqueName ?? use.path, pod: pod)

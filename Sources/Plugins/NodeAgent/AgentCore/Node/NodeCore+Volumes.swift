@@ -150,7 +150,8 @@ extension NodeCore {
 
     // MARK: Permission
 
-    /// Saved state is not permission, and a StatefulSet's ordinal runs once, also on one node.
+    /// A pod saved on disk may have been deleted since, and two pods of one StatefulSet ordinal
+    /// must never run together, even on one node.
     private mutating func mayStart(_ entry: Entry, _ volumes: ResolvedVolumes) -> Bool {
         let pod: Object = entry.object
         if ClusterMutant.isOn(.podsShareOneQueue), holdings.isBusy { return false }
