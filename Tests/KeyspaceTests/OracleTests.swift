@@ -118,6 +118,7 @@ private final class Follower: Sendable {
         options.servesHistoryOnCaller = true
         options.recentEventBytesMax = 8000
         options.compactionRecordsPerApply = 3
+        if seed % 2 == 1 { options.packing = .eager }
         var operations = RandomOperations(random: SeededRandom(seed: UInt64(seed)))
         var model = Model()
         var followers: [Follower] = []
@@ -136,6 +137,7 @@ private final class Follower: Sendable {
                 expected.append(Self.text(Self.expected(command, &model)))
             }
             #expect(try keyspace.apply(batch).map(Self.text) == expected, "step \(step)")
+            try keyspace.packStep()
             for _ in 0..<3 {
                 let request = operations.rangeRequest(model)
                 #expect(keyspace.range(request) == model.range(request), "step \(step)")

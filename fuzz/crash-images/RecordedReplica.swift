@@ -20,6 +20,7 @@ final class RecordedReplica {
         var settings = settings
         settings.logSegmentBytes = 65_536
         settings.snapshotLogBytes = 100_000
+        (settings.keyspace.packing, settings.keyspace.servesHistoryOnCaller) = (.eager, true)
         let opened = try ReplicaOpening(settings).open()
         // One with peers goes on without what damage took. A power cut takes nothing that counts.
         guard opened.initial.lost == nil else {

@@ -60,9 +60,9 @@ extension Keyspace {
 
     /// Reads the state record, or writes the first one into a new file.
     ///
-    /// - Parameter isWhole: whether none of the tables had to be made.
+    /// - Parameter found: the tables that the file had.
     static func load(
-        _ transaction: borrowing WriteTransaction, _ tables: Tables, isWhole: Bool
+        _ transaction: borrowing WriteTransaction, _ tables: Tables, found: Tables?
     ) throws(KeyspaceError) -> StoredState {
         let view = unsafe transaction.view
         let name = Bytes(StoredState.name.utf8)
@@ -71,7 +71,9 @@ extension Keyspace {
         if let bytes = try applier.view.get(name, in: tables.meta) {
             let stored = try StoredState(decoding: bytes)
             // All of them were made before the state: a damaged name hides one.
-            guard isWhole else { throw KeyspaceError(.corrupt, "keyspace without all its tables") }
+            guard let found, found.packed != nil || !stored.hasPacked else {
+                throw KeyspaceError(.corrupt, "keyspace without all its tables")
+            }
             return stored
         }
         for table in tables.all {

@@ -3,8 +3,8 @@ import LMDB
 
 /// The replicated state: every key with its history, leases, and what watchers follow.
 ///
-/// One thread at a time calls `apply`, `compactStep` and `setMeta`; everything else may be called
-/// from any thread at any time, and reads the state after the newest `apply`.
+/// One thread at a time calls `apply`, `compactStep`, `packStep` and `setMeta`; everything else may
+/// be called from any thread at any time, and reads the state after the newest `apply`.
 public final class Keyspace: Sendable {
     public struct Options: Sendable {
         /// Address space for the file, and so its largest size.
@@ -17,8 +17,8 @@ public final class Keyspace: Sendable {
         public var compactionRecordsPerApply = 500
         /// Records that a compaction looks at in one step while nothing is applied.
         public var compactionRecordsPerStep = 4000
-        /// Whether watchers that fell behind are served on the caller's thread instead of on
-        /// one of their own: for the simulator, which has one thread.
+        /// Whether watchers that fell behind are served, and chunks packed, on the caller's thread
+        /// instead of on one of their own: for the simulator, which has one thread.
         public var servesHistoryOnCaller = false
         /// Whether crashes of the process count against the file: `CrashCount`.
         public var countsCrashes = false
@@ -29,6 +29,8 @@ public final class Keyspace: Sendable {
         public var metrics = KeyspaceMetrics()
         /// Memory that answers share with much else; nil: they take as much as they like.
         public var budget: MemoryBudget?
+        /// Which old records `packStep` and a restore compress.
+        public var packing: PackingRules = PackingRules()
 
         public init() {}
 
@@ -72,6 +74,7 @@ public final class Keyspace: Sendable {
     let currentAuth: Locked<AuthSnapshot>
     private let damageNote: DamageNote
     let crashCount: CrashCount?
+    let packer: Packer
 
     private init(
         _ directory: String, _ options: Options, _ environment: Environment, _ tables: Tables,
@@ -82,6 +85,7 @@ public final class Keyspace: Sendable {
         self.options = options
         damageNote = DamageNote(options.onDamage)
         readers = ReaderPool(environment, tables, damageNote)
+        packer = Packer(readers, options)
         hub = WatchHub(readers, stored.state, options, auth)
         compactionWaiters = CompactionWaiters(reached: stored.compactDone)
         self.stored = Locked(stored)
@@ -103,15 +107,15 @@ public final class Keyspace: Sendable {
             try openEnvironment(directory, &options)
         }
         let transaction = try lmdb { () throws(LMDBError) in try environment.beginWrite() }
-        let isWhole: Bool
+        let found: Tables?
         let tables: Tables
         do throws(LMDBError) {
-            isWhole = unsafe try Tables(in: transaction.view) != nil
+            found = unsafe try Tables(in: transaction.view)
             tables = try Tables(creatingIn: transaction)
         } catch {
             throw KeyspaceError(error)
         }
-        let stored = try load(transaction, tables, isWhole: isWhole)
+        let stored = try load(transaction, tables, found: found)
         let auth = try loadAuth(transaction, tables)
         do throws(LMDBError) { try transaction.commit() } catch { throw KeyspaceError(error) }
         return Keyspace(directory, options, environment, tables, stored, auth, crashCount)
@@ -190,6 +194,7 @@ public final class Keyspace: Sendable {
     public func stop() {
         hub.stop()
         compactionWaiters.stop()
+        packer.stop()
         readers.close()
     }
 }

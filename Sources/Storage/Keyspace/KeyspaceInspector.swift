@@ -156,18 +156,15 @@ public final class KeyspaceInspector {
         after last: Change? = nil, _ visit: (Change) -> Void
     ) throws(KeyspaceError) {
         try walk(.all, after: last, visit) { view, last, take throws(KeyspaceError) in
-            let records = unsafe try view.cursor(view.tables.records)
             let start = last.map { RecordPosition(revision: $0.revision, sub: $0.sub).next }
-            var next = unsafe try withRaw(of: RecordKey(start ?? .none)) {
-                raw throws(KeyspaceError) in unsafe try records.seek(atLeast: raw)
-            }
-            while let found = unsafe next {
-                if let key = unsafe RecordKey(found.key), key.chunk == 0 {
-                    let record = unsafe try view.decode(found.value, key, withValue: false)
-                    let change = IndexEntry(record.position, record.header, hash: 0)
-                    guard take(Change(record.key, change)) else { return }
+            var records = unsafe try RecordCursor(view, from: RecordKey(start ?? .none))
+            while let found = unsafe try records.next() {
+                guard let key = unsafe RecordKey(found.key), key.chunk == 0 else { continue }
+                let record = unsafe try found.withPlain { chunk throws(KeyspaceError) in
+                    unsafe try view.decode(chunk, key, withValue: false)
                 }
-                unsafe next = try records.next(after: found.key)
+                let change = IndexEntry(record.position, record.header, hash: 0)
+                guard take(Change(record.key, change)) else { return }
             }
         }
     }

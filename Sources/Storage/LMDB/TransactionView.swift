@@ -45,6 +45,13 @@ import CLMDB
             entries: Int(statistics.ms_entries), depth: Int(statistics.ms_depth),
             pages: statistics.pages)
     }
+
+    /// What the pages of a database take in the file.
+    public func bytes(of database: Database) throws(LMDBError) -> Int64 {
+        var statistics = MDB_stat()
+        try check(unsafe mdb_stat(handle, database.identifier, &statistics), "statistics")
+        return statistics.pages * Int64(statistics.ms_psize)
+    }
 }
 
 extension MDB_val {

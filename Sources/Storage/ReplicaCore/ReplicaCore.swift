@@ -321,6 +321,11 @@ public final class ReplicaCore {
         announceIfDue()
         releaseLog()
         try compactWhenIdle()
+        if isStateKnown {
+            do throws(KeyspaceError) { try keyspace.packStep() } catch {
+                throw ReplicaFailure(error)
+            }
+        }
         askForHashes()
         try advanceDivergence()
         submitLateQuestions()

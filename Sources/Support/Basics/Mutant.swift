@@ -65,6 +65,8 @@ public enum Mutant: UInt8, Sendable, CaseIterable {
     case repeatsAtElection
     case priorityIgnored
     case defragmentDropsBacklog
+    // Packed chunks
+    case snapshotOmitsPacked
 
     #if MUTANTS
         /// Set once, before anything runs. The text is looked for in released programs.

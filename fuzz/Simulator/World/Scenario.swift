@@ -62,6 +62,8 @@ public struct Scenario: Sendable {
     public private(set) var hasReadLeases = false
     var recentEventBytesMax = 2_048
     var compactionRecords = 20
+    /// In a third of the runs. Not drawn by itself, so that recorded seeds keep their events.
+    private var packsRecords: Bool { recentEventBytesMax == 2_000 }
     /// How long a snapshot may be on its way, in microseconds.
     var streamMax: UInt64 = 200_000
     var hashCheckMilliseconds: UInt64 = 20_000
@@ -176,6 +178,7 @@ public struct Scenario: Sendable {
         settings.uncommittedBytesMax = uncommittedBytesMax
         settings.keyspace.recentEventBytesMax = recentEventBytesMax
         settings.keyspace.compactionRecordsPerApply = compactionRecords
+        if packsRecords { settings.keyspace.packing = .eager }
         settings.hashCheckMilliseconds = hashCheckMilliseconds
         // Five election timeouts, which many partitions outlast.
         settings.outOfServiceMilliseconds = 0

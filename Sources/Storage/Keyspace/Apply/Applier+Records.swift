@@ -196,11 +196,12 @@ extension Applier {
     /// Removes a record; nothing happens when it is gone already.
     func eraseRecord(at position: RecordPosition) throws(KeyspaceError) {
         var chunk: UInt32 = 0
-        while try unsafe withRaw(
-            of: RecordKey(position, chunk: chunk),
-            { raw throws(KeyspaceError) in unsafe try delete(raw, in: tables.records) })
-        {
-            chunk += 1
-        }
+        while unsafe try withRaw(of: RecordKey(position, chunk: chunk), eraseChunk) { chunk += 1 }
+    }
+
+    private func eraseChunk(_ key: UnsafeRawBufferPointer) throws(KeyspaceError) -> Bool {
+        if unsafe try delete(key, in: tables.records) { return true }
+        guard let packed: Database = view.packedTable else { return false }
+        return unsafe try delete(key, in: packed)
     }
 }

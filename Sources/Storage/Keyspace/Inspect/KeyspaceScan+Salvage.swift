@@ -115,7 +115,7 @@ extension KeyspaceScan {
             guard node.key.count == RecordKey.bytes,
                 let key = unsafe node.key.withUnsafeBytes({ unsafe RecordKey($0) })
             else { return }
-            visit(key, node.key, node.value)
+            visit(key, node.key, PackedChunk.unpack(node.value, under: node.key) ?? node.value)
         }
     }
 
@@ -228,5 +228,5 @@ extension KeyspaceScan {
 
 extension KeyspaceScan.Damage {
     /// Changes may be gone that nothing names any more. The index of history is made of them anew.
-    fileprivate var isOfHistory: Bool { table == "records" }
+    fileprivate var isOfHistory: Bool { table == "records" || table == Tables.packedName }
 }

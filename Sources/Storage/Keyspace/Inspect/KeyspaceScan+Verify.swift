@@ -7,7 +7,8 @@ extension KeyspaceScan {
         var findings = Findings()
         try slice { slice, _ in
             for damage in slice.damage { findings.damage.append(describe(damage, "meta")) }
-            for name in Tables.names where slice.trees[name] == nil {
+            let names: [String] = Tables.names + (slice.hasPacked ? [Tables.packedName] : [])
+            for name in names where slice.trees[name] == nil {
                 findings.damage.append(
                     Damage(offset: nil, table: name, reason: "the table is missing", held: "all"))
             }
@@ -223,13 +224,13 @@ extension KeyspaceScan {
     }
 
     private func record(at position: RecordPosition, _ slice: Slice) -> FoundRecord {
-        guard let tree = slice.trees["records"] else { return .damaged("is gone with its table") }
+        guard slice.trees["records"] != nil else { return .damaged("is gone with its table") }
         var reader = RecordAssembly()
         var chunk: UInt32 = 0
         while true {
             let recordKey = RecordKey(position, chunk: chunk)
             let name = unsafe withUnsafeBytes(of: recordKey) { unsafe Bytes($0) }
-            guard let value = file.find(name, in: tree) else {
+            guard let value = self.chunk(name, slice) else {
                 return chunk == 0 ? .missing : .damaged("lacks chunk \(chunk)")
             }
             let step = reader.take(name, value, page: 0)

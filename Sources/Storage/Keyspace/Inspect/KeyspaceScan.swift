@@ -41,6 +41,7 @@ public final class KeyspaceScan {
     }
 
     private static let sliceMilliseconds: UInt64 = 100
+    private static let packedPerSlice: Int = 1024
 
     public let path: String
     let file: PageFile
@@ -71,6 +72,7 @@ public final class KeyspaceScan {
         var trees: [String: PageFile.Tree] = [:]
         /// Changes up to here may be gone; all where the state is damaged.
         var compactRevision = Int64.max
+        var hasPacked: Bool = false
         var damage: [PageFile.Damage] = []
     }
 
@@ -98,6 +100,7 @@ public final class KeyspaceScan {
             let stored = try? StoredState(decoding: value)
         {
             slice.compactRevision = stored.state.compactRevision
+            slice.hasPacked = stored.hasPacked
         }
         let value = body(slice) {
             count += 1
@@ -109,7 +112,7 @@ public final class KeyspaceScan {
         return value
     }
 
-    /// Walks a whole table in slices.
+    /// Walks a whole table in slices. `records` includes the chunks of `packed`, unpacked.
     func walk(
         _ table: String, _ visit: (PageFile.Node, Slice) -> Void,
         damaged: (PageFile.Damage) -> Void
@@ -120,24 +123,62 @@ public final class KeyspaceScan {
             let start = after
             let told = isFirst
             after = try slice { slice, isOver in
-                guard let tree = slice.trees[table] else { return nil }
-                var stopped: Bytes?
-                file.walk(tree, after: start) { node in
-                    visit(node, slice)
-                    if !isOver() { return true }
-                    stopped = node.key
-                    return false
-                } damaged: { damage in
+                func note(_ damage: PageFile.Damage) {
                     // Later slices come by the same damaged branches again.
                     if told || damage.from.map({ start.map(Array.init) ?? [] < $0 }) ?? false {
                         damaged(damage)
                     }
                 }
-                return stopped
+                let nodes = table == "records" ? packedNodes(slice, after: start, note) : []
+                // Beyond this key, `packed` has more than was read.
+                let end: Bytes? = nodes.count == Self.packedPerSlice ? nodes.last?.key : nil
+                var packed = nodes[...]
+                var stopped: Bytes?
+                if let tree = slice.trees[table] {
+                    file.walk(tree, after: start) { node in
+                        if let end, end < node.key { return false }
+                        while let first = packed.first, first.key < node.key {
+                            visit(packed.removeFirst(), slice)
+                        }
+                        visit(node, slice)
+                        if !isOver() { return true }
+                        stopped = node.key
+                        return false
+                    } damaged: {
+                        note($0)
+                    }
+                }
+                if let stopped { return stopped }
+                for node in packed { visit(node, slice) }
+                return end
             }
             isFirst = false
             if after == nil { return }
         }
+    }
+
+    /// The next entries of `packed`. A damaged one stays as it is, and so fails a chunk's checksum.
+    private func packedNodes(
+        _ slice: Slice, after: Bytes?, _ damaged: (PageFile.Damage) -> Void
+    ) -> [PageFile.Node] {
+        guard let tree = slice.trees[Tables.packedName] else { return [] }
+        var nodes: [PageFile.Node] = []
+        file.walk(tree, after: after) { node in
+            var node = node
+            node.value = PackedChunk.unpack(node.value, under: node.key) ?? node.value
+            nodes.append(node)
+            return nodes.count < Self.packedPerSlice
+        } damaged: {
+            damaged($0)
+        }
+        return nodes
+    }
+
+    /// A chunk of either table, as `walk` has it.
+    func chunk(_ name: Bytes, _ slice: Slice) -> Bytes? {
+        if let plain = slice.trees["records"].flatMap({ file.find(name, in: $0) }) { return plain }
+        let packed = slice.trees[Tables.packedName].flatMap { file.find(name, in: $0) }
+        return packed.map { PackedChunk.unpack($0, under: name) ?? $0 }
     }
 }
 

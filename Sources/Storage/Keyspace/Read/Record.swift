@@ -61,9 +61,8 @@ extension StateView {
     /// How the record at a position begins; nil when there is none.
     func header(at position: RecordPosition) throws(KeyspaceError) -> RecordHeader? {
         let recordKey = RecordKey(position)
-        return unsafe try withRaw(of: recordKey) { raw throws(KeyspaceError) -> RecordHeader? in
-            guard let chunk = unsafe try get(raw, in: tables.records) else { return nil }
-            return unsafe try header(chunk, recordKey)
+        return unsafe try withChunk(recordKey) { chunk throws(KeyspaceError) in
+            unsafe try header(chunk, recordKey)
         }
     }
 
@@ -72,9 +71,8 @@ extension StateView {
         at position: RecordPosition, withValue: Bool = true
     ) throws(KeyspaceError) -> Record? {
         let recordKey = RecordKey(position)
-        return unsafe try withRaw(of: recordKey) { raw throws(KeyspaceError) -> Record? in
-            guard let chunk = unsafe try get(raw, in: tables.records) else { return nil }
-            return unsafe try decode(chunk, recordKey, withValue: withValue)
+        return unsafe try withChunk(recordKey) { chunk throws(KeyspaceError) in
+            unsafe try decode(chunk, recordKey, withValue: withValue)
         }
     }
 
@@ -96,18 +94,19 @@ extension StateView {
     /// Only the value of a put, which the index says exists and is this one.
     func value(of entry: IndexEntry) throws(KeyspaceError) -> Bytes {
         let recordKey = RecordKey(entry.position)
-        return unsafe try withRaw(of: recordKey) { raw throws(KeyspaceError) in
-            let chunk = unsafe try get(raw, in: tables.records)
-            let (first, header) = unsafe try header(ofIndexed: chunk, recordKey)
+        let value: Bytes? = unsafe try withChunk(recordKey) { first throws(KeyspaceError) in
+            let header = unsafe try header(first, recordKey)
             var hash = RecordHash(entry.position)
             let value = unsafe try content(
                 Int(header.keyBytes)..<header.contentBytes, first, recordKey, &hash)
             try check(hash, of: entry)
             return value
         }
+        guard let value else { throw Self.damaged(recordKey, "the record is missing") }
+        return value
     }
 
-    /// The same in parts as they lie in the map. The last is out before it is known whether the
+    /// The same in parts, which last for the visit. The last is out before it is known whether the
     /// record is the one of the index: whoever gets an error forgets them.
     func visitValue(
         of entry: IndexEntry, _ records: borrowing TableCursor,
@@ -117,21 +116,16 @@ extension StateView {
         let chunk = unsafe try withRaw(of: recordKey) { raw throws(KeyspaceError) in
             unsafe try records.find(raw)
         }
-        let (first, header) = unsafe try header(ofIndexed: chunk, recordKey)
-        guard header.valueBytes == entry.valueBytes else { throw Self.notIndexed(recordKey) }
-        var hash = RecordHash(entry.position)
-        unsafe try visitContent(
-            Int(header.keyBytes)..<header.contentBytes, first, recordKey, &hash, visit)
-        try check(hash, of: entry)
-    }
-
-    private func header(
-        ofIndexed chunk: UnsafeRawBufferPointer?, _ recordKey: RecordKey
-    ) throws(KeyspaceError) -> (first: UnsafeRawBufferPointer, header: RecordHeader) {
-        guard let chunk = unsafe chunk else {
-            throw Self.damaged(recordKey, "the record is missing")
+        let found: Void? = unsafe try withChunk(recordKey, plain: chunk) {
+            first throws(KeyspaceError) in
+            let header = unsafe try header(first, recordKey)
+            guard header.valueBytes == entry.valueBytes else { throw Self.notIndexed(recordKey) }
+            var hash = RecordHash(entry.position)
+            unsafe try visitContent(
+                Int(header.keyBytes)..<header.contentBytes, first, recordKey, &hash, visit)
+            try check(hash, of: entry)
         }
-        return unsafe (chunk, try header(chunk, recordKey))
+        guard found != nil else { throw Self.damaged(recordKey, "the record is missing") }
     }
 
     private func check(_ hash: RecordHash, of entry: IndexEntry) throws(KeyspaceError) {
@@ -158,9 +152,8 @@ extension StateView {
         at position: RecordPosition
     ) throws(KeyspaceError) -> (record: Record, hash: UInt64)? {
         let recordKey = RecordKey(position)
-        return unsafe try withRaw(of: recordKey) {
-            raw throws(KeyspaceError) -> (record: Record, hash: UInt64)? in
-            guard let chunk = unsafe try get(raw, in: tables.records) else { return nil }
+        return unsafe try withChunk(recordKey) {
+            chunk throws(KeyspaceError) -> (record: Record, hash: UInt64) in
             let record = unsafe try decode(chunk, recordKey, withValue: false)
             var hash = RecordHash(position)
             let end = record.header.contentBytes
@@ -196,41 +189,35 @@ extension StateView {
         _ hash: inout RecordHash, _ visit: (UnsafeRawBufferPointer) -> Void
     ) throws(KeyspaceError) {
         let total = unsafe first.loadUnaligned(as: RecordHeader.self).contentBytes
-        var part = unsafe UnsafeRawBufferPointer(rebasing: first[RecordHeader.bytes...])
-        unsafe hash.add(checksum: first.loadUnaligned(as: UInt32.self), count: first.count)
-        var offset = 0
+        var offset = unsafe Self.take(first, from: RecordHeader.bytes, at: 0, range, &hash, visit)
         var number: UInt32 = 0
-        while true {
-            let low = max(range.lowerBound, offset)
-            let high = min(range.upperBound, offset + part.count)
-            if low < high {
-                unsafe visit(
-                    UnsafeRawBufferPointer(rebasing: part[(low - offset)..<(high - offset)]))
-            }
-            offset += part.count
-            if offset >= range.upperBound { return }
+        while offset < range.upperBound {
             number += 1
             let key = RecordKey(recordKey.position, chunk: number)
-            let chunk = unsafe try laterChunk(key, total - offset)
-            unsafe hash.add(checksum: chunk.loadUnaligned(as: UInt32.self), count: chunk.count)
-            unsafe part = UnsafeRawBufferPointer(
-                rebasing: chunk[RecordHeader.checksumBytes...])
+            let start = RecordHeader.checksumBytes
+            let expected = min(total - offset, RecordHeader.laterContentBytes) + start
+            let end: Int? = unsafe try withChunk(key) { chunk throws(KeyspaceError) in
+                guard chunk.count == expected, unsafe isIntact(chunk, key) else {
+                    throw Self.damaged(key)
+                }
+                return unsafe Self.take(chunk, from: start, at: offset, range, &hash, visit)
+            }
+            guard let end else { throw Self.damaged(key, "the chunk is missing") }
+            offset = end
         }
     }
 
-    /// A chunk behind the first, verified, of a record that has `left` bytes of content there.
-    private func laterChunk(
-        _ recordKey: RecordKey, _ left: Int
-    ) throws(KeyspaceError) -> UnsafeRawBufferPointer {
-        unsafe try withRaw(of: recordKey) { raw throws(KeyspaceError) in
-            guard let chunk = unsafe try get(raw, in: tables.records) else {
-                throw Self.damaged(recordKey, "the chunk is missing")
-            }
-            let expected = min(left, RecordHeader.laterContentBytes) + RecordHeader.checksumBytes
-            guard chunk.count == expected, unsafe isIntact(chunk, recordKey) else {
-                throw Self.damaged(recordKey)
-            }
-            return unsafe chunk
-        }
+    /// Hashes a verified chunk, whose bytes from `start` on are the content from `offset` on, and
+    /// visits what it has of `range`. Returns where the next chunk's content begins.
+    private static func take(
+        _ chunk: UnsafeRawBufferPointer, from start: Int, at offset: Int, _ range: Range<Int>,
+        _ hash: inout RecordHash, _ visit: (UnsafeRawBufferPointer) -> Void
+    ) -> Int {
+        unsafe hash.add(checksum: chunk.loadUnaligned(as: UInt32.self), count: chunk.count)
+        let end = offset + chunk.count - start
+        let low = max(range.lowerBound, offset) - offset + start
+        let high = min(range.upperBound, end) - offset + start
+        if low < high { unsafe visit(UnsafeRawBufferPointer(rebasing: chunk[low..<high])) }
+        return end
     }
 }

@@ -47,6 +47,7 @@ extension StateView {
         // A revision that no write has had.
         try unsafe withRaw(of: RecordKey(first)) { raw throws(KeyspaceError) in
             unsafe try checkNeighbours(of: raw, in: .records)
+            unsafe try checkPackedNeighbours(of: raw)
         }
         return revision
     }

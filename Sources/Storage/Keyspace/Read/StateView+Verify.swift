@@ -24,6 +24,23 @@ extension StateView {
         }
     }
 
+    /// The same for `packed`.
+    func checkPackedNeighbours(of key: UnsafeRawBufferPointer) throws(KeyspaceError) {
+        guard let table: Database = packedTable else { return }
+        let cursor = unsafe try cursor(table)
+        let (below, above) = unsafe try cursor.neighbours(of: key)
+        if let below = unsafe below { unsafe try verifyPacked(below) }
+        guard let above = unsafe above else { return }
+        guard unsafe !above.key.elementsEqual(key) else {
+            throw unsafe KeyspaceError(damaged: .records, key, "a search does not find it")
+        }
+        unsafe try verifyPacked(above)
+    }
+
+    private func verifyPacked(_ entry: Cursor.Entry) throws(KeyspaceError) {
+        _ = unsafe try StoredChunk(key: entry.key, stored: entry.value, isPacked: true).unpacked()
+    }
+
     /// The checks of an entry that need no other one.
     func verify(
         _ key: UnsafeRawBufferPointer, _ value: UnsafeRawBufferPointer, in table: TableName

@@ -40,10 +40,8 @@ struct EntryCheck {
         let position = recordKey.position
         guard recordKey.chunk == 0 else {
             let first = RecordKey(position)
-            let chunk = unsafe try withRaw(of: first) { raw throws(KeyspaceError) in
-                unsafe try view.get(raw, in: view.tables.records)
-            }
-            guard unsafe chunk != nil else {
+            guard unsafe try view.withChunk(first, { _ throws(KeyspaceError) in true }) != nil
+            else {
                 throw StateView.damaged(first, "the chunk is missing")
             }
             return

@@ -23,6 +23,8 @@ public struct Scrubber: Sendable {
         /// `last` is the table's last key when it was begun: what the writer appends meanwhile is
         /// left to the next pass.
         case table(TableName, after: Bytes?, last: Bytes?)
+        /// As `records`, after which it comes: a chunk that moves meanwhile is seen there or here.
+        case packed(after: Bytes?, last: Bytes?)
         case done
     }
 
@@ -57,20 +59,30 @@ public struct Scrubber: Sendable {
     private mutating func read(
         _ view: StateView, bytesMax: Int, now: () -> MonotonicTime
     ) throws(KeyspaceError) {
+        let limit = Limit(
+            bytesMax: bytesMax, end: now().advanced(milliseconds: Self.sliceMilliseconds))
         switch stage {
         case .done: return
         case .freeList:
             report.freePages = try FreeListCheck.run(view)
             stage = .table(.records, after: nil, last: nil)
         case .table(let table, let after, var last):
-            let limit = Limit(
-                bytesMax: bytesMax,
-                end: now().advanced(milliseconds: Self.sliceMilliseconds))
-            if after == nil { last = try Self.lastKey(of: table, view) }
-            if let next = try readTable(table, after: after, last: last, view, limit, now) {
+            let database: Database = view.tables.database(table)
+            if after == nil { last = try Self.lastKey(of: database, view) }
+            if let next = try read(table, database, after: after, last: last, view, limit, now) {
                 stage = .table(table, after: next, last: last)
+            } else if table == .records, view.packedTable != nil {
+                stage = .packed(after: nil, last: nil)
             } else {
                 finish(table)
+            }
+        case .packed(let after, var last):
+            guard let database: Database = view.packedTable else { return finish(.records) }
+            if after == nil { last = try Self.lastKey(of: database, view) }
+            if let next = try read(.records, database, after: after, last: last, view, limit, now) {
+                stage = .packed(after: next, last: last)
+            } else {
+                finish(.records)
             }
         }
     }
@@ -91,19 +103,20 @@ public struct Scrubber: Sendable {
     }
 
     private static func lastKey(
-        of table: TableName, _ view: StateView
+        of database: Database, _ view: StateView
     ) throws(KeyspaceError) -> Bytes? {
-        let cursor = unsafe try view.cursor(view.tables.database(table))
+        let cursor = unsafe try view.cursor(database)
         guard let last = unsafe try cursor.last() else { return nil }
         return unsafe Bytes(last.key)
     }
 
     /// The last key that was looked at; nil at the table's end.
-    private mutating func readTable(
-        _ table: TableName, after: Bytes?, last: Bytes?, _ view: StateView, _ limit: Limit,
-        _ now: () -> MonotonicTime
+    private mutating func read(
+        _ table: TableName, _ database: Database, after: Bytes?, last: Bytes?, _ view: StateView,
+        _ limit: Limit, _ now: () -> MonotonicTime
     ) throws(KeyspaceError) -> Bytes? {
-        let cursor = unsafe try view.cursor(view.tables.database(table))
+        let cursor = unsafe try view.cursor(database)
+        let isPacked: Bool = database == view.packedTable
         var check = EntryCheck(table, view)
         var next: Cursor.Entry?
         if let after {
@@ -118,7 +131,10 @@ public struct Scrubber: Sendable {
         var count = 0
         while let found = unsafe next, let last {
             if unsafe last.lexicographicallyPrecedes(found.key) { break }
-            unsafe try check.check(found.key, found.value)
+            unsafe try StoredChunk(key: found.key, stored: found.value, isPacked: isPacked)
+                .withPlain { value throws(KeyspaceError) in
+                    unsafe try check.check(found.key, value)
+                }
             bytes += unsafe found.key.count + found.value.count
             count += 1
             report.entries += 1

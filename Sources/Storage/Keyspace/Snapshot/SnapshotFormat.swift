@@ -10,6 +10,8 @@ enum SnapshotFormat {
     }
 
     static func encode(_ header: SnapshotHeader, _ stored: StoredState) -> Bytes {
+        var stored = stored
+        stored.hasPacked = false
         var fields = ByteWriter()
         fields.writeLittleEndian(header.clusterID)
         fields.writeLittleEndian(header.createdMilliseconds)

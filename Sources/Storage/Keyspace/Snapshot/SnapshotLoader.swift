@@ -23,13 +23,17 @@ struct SnapshotLoader {
         var loader = SnapshotLoader()
         let chunks = SnapshotReadAhead(reader)
         defer { chunks.close() }
+        var stored = reader.stored
+        // Packed on the way, or the file would first grow to several times its owner's.
+        var scan = PackingScan(options.packing)
         while let entries = try chunks.next() {
             try room?.take(forKeyspace: entries.reduce(0) { $0 + $1.key.count + $1.value.count })
-            try change(environment, tables, reader.stored) { applier throws(KeyspaceError) in
+            try change(environment, tables, stored) { applier throws(KeyspaceError) in
                 for entry in entries { try loader.add(entry, applier) }
+                try applier.move(try scan.next(applier.view))
+                stored.hasPacked = applier.stored.hasPacked
             }
         }
-        var stored = reader.stored
         // A repair does not know the hash.
         if stored.contentHash == 0 { stored.contentHash = loader.contentHash }
         guard loader.open == nil, loader.contentHash == stored.contentHash else {
@@ -64,10 +68,11 @@ struct SnapshotLoader {
 
     private static func change(
         _ environment: Environment, _ tables: Tables, _ stored: StoredState,
-        _ body: (Applier) throws(KeyspaceError) -> Void
+        _ body: (inout Applier) throws(KeyspaceError) -> Void
     ) throws(KeyspaceError) {
         let transaction = try lmdb { () throws(LMDBError) in try environment.beginWrite() }
-        try body(unsafe Applier(transaction.changes, tables, stored, loadsPrevious: false))
+        var applier = unsafe Applier(transaction.changes, tables, stored, loadsPrevious: false)
+        try body(&applier)
         do throws(LMDBError) { try transaction.commit() } catch { throw KeyspaceError(error) }
     }
 

@@ -18,11 +18,33 @@ public final class SnapshotStream: @unchecked Sendable {
         var entries: Int
         /// The key of the last entry; nil at the table's end.
         var last: Bytes?
+
+        var lastRecord: RecordKey? {
+            last.flatMap { key in unsafe withRaw(key) { unsafe RecordKey($0) } }
+        }
+    }
+
+    /// A part that is being filled.
+    private struct PartWriter {
+        private var writer: ByteWriter = ByteWriter(reserving: ChunkedFile.chunkBytes + 4096)
+        private var entries: Int = 0
+
+        var lastPart: Part { Part(content: writer.bytes, entries: entries) }
+
+        /// Returns the part once it is full.
+        mutating func add(_ table: SnapshotFormat.Table, _ key: Bytes, _ value: Bytes) -> Part? {
+            writer.write(table.rawValue)
+            writer.writeCounted(key)
+            writer.writeCounted(value)
+            entries += 1
+            guard writer.count >= ChunkedFile.chunkBytes else { return nil }
+            return Part(content: writer.bytes, entries: entries, last: key)
+        }
     }
 
     private enum Phase {
         case header
-        case records(after: Bytes?)
+        case records(after: RecordKey?)
         case leases
         case trailer
         case done
@@ -58,10 +80,10 @@ public final class SnapshotStream: @unchecked Sendable {
             auth: try view.blob(Keyspace.authName) ?? [],
             createdMilliseconds: createdMilliseconds,
             keys: UInt64(keys))
-        var part = try Self.collect(.leases, after: nil, view, tables)
+        var part = try Self.collectLeases(after: nil, view)
         leases = [part]
         while let last = part.last {
-            part = try Self.collect(.leases, after: last, view, tables)
+            part = try Self.collectLeases(after: last, view)
             leases.append(part)
         }
         leases.reverse()
@@ -111,7 +133,7 @@ public final class SnapshotStream: @unchecked Sendable {
                 return writer.header(SnapshotFormat.encode(header, stored))
             case .records(let after):
                 part = try collectRecords(after: after)
-                phase = part.last.map { .records(after: $0) } ?? .leases
+                phase = part.lastRecord.map { .records(after: $0) } ?? .leases
             case .leases:
                 guard let next = leases.popLast() else {
                     phase = .trailer
@@ -129,81 +151,73 @@ public final class SnapshotStream: @unchecked Sendable {
         }
     }
 
-    private func collectRecords(after: Bytes?) throws(KeyspaceError) -> Part {
+    private func collectRecords(after: RecordKey?) throws(KeyspaceError) -> Part {
         guard let pool else { return try collectRecords(after) }
         try lmdb { () throws(LMDBError) in try transaction.renew() }
         defer { transaction.reset() }
         let part = try pool.noting { () throws(KeyspaceError) in try collectRecords(after) }
         // The last record is where the next part is looked for.
-        let last = part.last.flatMap { key in unsafe withRaw(key) { unsafe RecordKey($0) } }
-        pool.stream(number, passed: last.map { $0.position.revision - 1 } ?? .max)
+        pool.stream(number, passed: part.lastRecord.map { $0.position.revision - 1 } ?? .max)
         return part
     }
 
-    private func collectRecords(_ after: Bytes?) throws(KeyspaceError) -> Part {
-        let view = unsafe StateView(transaction.view, tables, stored)
-        return try Self.collect(.records, after: after, view, tables)
+    /// Chunks after a key until a part is full, up to the snapshot's revision. All are plain.
+    private func collectRecords(_ after: RecordKey?) throws(KeyspaceError) -> Part {
+        var view = unsafe StateView(transaction.view, tables, stored)
+        // The first chunk may have been packed since the snapshot began.
+        view.stored.hasPacked = !Mutant.isOn(.snapshotOmitsPacked)
+        var cursor = unsafe try RecordCursor(view, from: after)
+        if let after {
+            // It was the last of the part before.
+            let found = unsafe try cursor.next().flatMap { unsafe RecordKey($0.key) }
+            guard found?.position == after.position, found?.chunk == after.chunk else {
+                throw StateView.damaged(after, "the entry is gone")
+            }
+        }
+        var writer = PartWriter()
+        while let found = unsafe try cursor.next() {
+            guard let key = unsafe RecordKey(found.key) else {
+                throw unsafe KeyspaceError(damaged: .records, found.key, "not a record's key")
+            }
+            guard key.position.revision <= view.state.revision else { break }
+            let value: Bytes = unsafe try found.withPlain { chunk throws(KeyspaceError) in
+                guard unsafe view.isIntact(chunk, key) else { throw StateView.damaged(key) }
+                return unsafe Bytes(chunk)
+            }
+            if let part = unsafe writer.add(.records, Bytes(found.key), value) { return part }
+        }
+        return writer.lastPart
     }
 
-    /// Entries after a key until a part is full, records up to the revision of the view's state.
-    private static func collect(
-        _ table: SnapshotFormat.Table, after: Bytes?, _ view: StateView, _ tables: Tables
+    /// Leases after a key until a part is full.
+    private static func collectLeases(
+        after: Bytes?, _ view: StateView
     ) throws(KeyspaceError) -> Part {
-        let cursor = unsafe try view.cursor(table == .records ? tables.records : tables.leases)
-        var writer = ByteWriter(reserving: ChunkedFile.chunkBytes + 4096)
-        var entries = 0
-        var next = unsafe try first(after: after, cursor, table)
+        let cursor = unsafe try view.cursor(view.tables.leases)
+        var writer = PartWriter()
+        var next = unsafe try firstLease(after: after, cursor)
         while let found = unsafe next {
-            if table == .records, let key = unsafe RecordKey(found.key),
-                key.position.revision > view.state.revision
-            {
-                break
+            guard let id = unsafe LeaseEntry.id(of: found.key) else {
+                throw unsafe KeyspaceError(damaged: .leases, found.key, "not a lease id")
             }
-            unsafe try verify(found, table, view)
             let (key, value) = unsafe (Bytes(found.key), Bytes(found.value))
-            writer.write(table.rawValue)
-            writer.writeCounted(key)
-            writer.writeCounted(value)
-            entries += 1
-            if writer.count >= ChunkedFile.chunkBytes {
-                return Part(content: writer.bytes, entries: entries, last: key)
-            }
+            _ = try LeaseEntry(decoding: value, id: id)
+            if let part = writer.add(.leases, key, value) { return part }
             unsafe next = try cursor.next(after: found.key)
         }
-        return Part(content: writer.bytes, entries: entries)
+        return writer.lastPart
     }
 
-    private static func first(
-        after key: Bytes?, _ cursor: borrowing TableCursor, _ table: SnapshotFormat.Table
+    private static func firstLease(
+        after key: Bytes?, _ cursor: borrowing TableCursor
     ) throws(KeyspaceError) -> Cursor.Entry? {
         guard let key else { return unsafe try cursor.first() }
         return unsafe try withRaw(key) { raw throws(KeyspaceError) in
             // It was the last of the part before.
             guard let found = unsafe try cursor.seek(atLeast: raw),
                 unsafe found.key.elementsEqual(raw)
-            else {
-                throw unsafe KeyspaceError(
-                    damaged: table == .records ? .records : .leases, raw, "the entry is gone")
-            }
+            else { throw unsafe KeyspaceError(damaged: .leases, raw, "the entry is gone") }
             return unsafe try cursor.next()
-        }
-    }
-
-    private static func verify(
-        _ entry: Cursor.Entry, _ table: SnapshotFormat.Table, _ view: StateView
-    ) throws(KeyspaceError) {
-        guard table == .records else {
-            guard let id = unsafe LeaseEntry.id(of: entry.key) else {
-                throw unsafe KeyspaceError(damaged: .leases, entry.key, "not a lease id")
-            }
-            _ = try LeaseEntry(decoding: unsafe Bytes(entry.value), id: id)
-            return
-        }
-        guard let recordKey = unsafe RecordKey(entry.key) else {
-            throw unsafe KeyspaceError(damaged: .records, entry.key, "not a record's key")
-        }
-        guard unsafe view.isIntact(entry.value, recordKey) else {
-            throw StateView.damaged(recordKey)
         }
     }
 }

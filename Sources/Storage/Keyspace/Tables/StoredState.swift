@@ -6,7 +6,9 @@ struct StoredState: Sendable, Hashable {
     static let name = "state"
     private static let rawName: StaticString = "state"
     static let bytes = 84
-    static let formatVersion: UInt32 = 4
+    static let formatVersion: UInt32 = 5
+    /// Written until a chunk is packed, and in snapshots, so that older releases read those.
+    private static let plainFormatVersion: UInt32 = 4
     /// What was written before stays readable: history had an entry of every change before format
     /// 4, and in format 2 entries of another form.
     private static let formatsKnown: ClosedRange<UInt32> = 2...formatVersion
@@ -23,6 +25,8 @@ struct StoredState: Sendable, Hashable {
     var contentHash: UInt64 = 0
     /// Hash of every change that there was, in order.
     var changesHash: UInt64 = 0
+    /// Whether chunks may be in `packed`. Replicas differ in this.
+    var hasPacked: Bool = false
 
     /// What replicas compare at equal applied indexes; all of it is the same on all of them.
     var hash: UInt64 {
@@ -54,7 +58,7 @@ struct StoredState: Sendable, Hashable {
     func encode() -> Bytes {
         var writer = ByteWriter(reserving: Self.bytes)
         writer.writeLittleEndian(UInt32(0))
-        writer.writeLittleEndian(Self.formatVersion)
+        writer.writeLittleEndian(hasPacked ? Self.formatVersion : Self.plainFormatVersion)
         writer.writeLittleEndian(state.appliedIndex)
         writer.writeLittleEndian(state.appliedTerm)
         writer.writeLittleEndian(UInt64(bitPattern: state.revision))
@@ -105,6 +109,7 @@ struct StoredState: Sendable, Hashable {
         compactScan.sub = unsafe raw.loadUnaligned(fromByteOffset: 64, as: UInt32.self)
         contentHash = word(68)
         changesHash = word(76)
+        hasPacked = version > Self.plainFormatVersion
         guard
             min(state.revision, state.compactRevision, compactEnd, compactDone)
                 >= 0, compactScan.revision >= 0

@@ -22,11 +22,17 @@ struct Tables: Sendable {
     let longKeys: Database
     /// Name to blob.
     let meta: Database
+    /// `RecordKey` to `PackedChunk`, of chunks that `records` no longer has. Nil in a file of an
+    /// older release that is only read.
+    let packed: Database?
 
+    static let packedName: String = "packed"
     static let names = TableName.allCases.map(\.rawValue)
 
-    /// In the order of `TableName`.
-    var all: [Database] { [records, current, history, leases, leaseKeys, longKeys, meta] }
+    /// In the order of `TableName`, and then `packed`.
+    var all: [Database] {
+        [records, current, history, leases, leaseKeys, longKeys, meta] + (packed.map { [$0] } ?? [])
+    }
 
     func database(_ name: TableName) -> Database {
         switch name {
@@ -49,6 +55,7 @@ struct Tables: Sendable {
         leaseKeys = try transaction.create(Self.names[4])
         longKeys = try transaction.create(Self.names[5])
         meta = try transaction.create(Self.names[6])
+        packed = try transaction.create(Self.packedName)
     }
 
     /// Nil when a table is missing: not a keyspace, or one that was never finished.
@@ -65,5 +72,6 @@ struct Tables: Sendable {
         leaseKeys = opened[4]
         longKeys = opened[5]
         meta = opened[6]
+        packed = unsafe try view.open(Self.packedName)
     }
 }

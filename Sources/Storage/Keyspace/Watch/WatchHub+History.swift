@@ -85,8 +85,10 @@ extension WatchHub {
             end = record.commitEnd
             guard watch.wants(record.header.isDelete ? .delete : .put, record.key) else { continue }
             if !record.header.isDelete {
-                record = unsafe try view.decode(
-                    step.firstChunk, RecordKey(record.position), withValue: true)
+                let key = RecordKey(record.position)
+                record = unsafe try step.firstChunk.withPlain { chunk throws(KeyspaceError) in
+                    unsafe try view.decode(chunk, key, withValue: true)
+                }
             }
             let event = try view.event(record, withPrevious: watch.request.wantsPrevious)
             bytes += event.bytes

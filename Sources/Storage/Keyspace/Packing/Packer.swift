@@ -1,0 +1,117 @@
+import Basics
+
+/// Prepares batches of packed chunks on a thread of its own, which starts with the first one.
+final class Packer: Sendable {
+    private enum Phase {
+        /// With the revision at which there was nothing more to do.
+        case idle(doneAt: Int64?)
+        case wanted(at: Int64)
+        case working
+        case ready(PackingScan.Batch)
+        case stopped
+    }
+
+    private struct Inner {
+        var phase: Phase = .idle(doneAt: nil)
+        var scan: PackingScan
+        var thread: WorkThread?
+    }
+
+    private let inner: Monitor<Inner>
+    private let readers: ReaderPool
+    private let plainBytesMax: Int64
+    private let worksOnCaller: Bool
+
+    init(_ readers: ReaderPool, _ options: Keyspace.Options) {
+        inner = Monitor(Inner(scan: PackingScan(options.packing)))
+        self.readers = readers
+        plainBytesMax = options.packing.plainBytesMax
+        worksOnCaller = options.servesHistoryOnCaller
+    }
+
+    /// Gives `move` the batch that is ready, and has the next one prepared. If `move` throws, it
+    /// gets the same batch next time. Returns whether there may be more to do.
+    func step(
+        revision: Int64, _ move: (PackingScan.Batch) throws(KeyspaceError) -> Void
+    ) throws(KeyspaceError) -> Bool {
+        switch inner.withLock({ $0.phase }) {
+        case .stopped, .idle(doneAt: revision): return false
+        case .wanted, .working: return true
+        case .ready(let batch): try move(batch)
+        case .idle: break
+        }
+        let bytes: Int64? = try readers.read { view throws(KeyspaceError) in try view.plainBytes() }
+        guard let bytes, bytes > plainBytesMax else {
+            enter(.idle(doneAt: revision))
+            return false
+        }
+        if worksOnCaller {
+            prepare(at: revision)
+        } else {
+            enter(.wanted(at: revision))
+        }
+        return true
+    }
+
+    func stop() {
+        var thread: WorkThread?
+        inner.wakeAll { inner in
+            inner.phase = .stopped
+            swap(&thread, &inner.thread)
+        }
+        thread?.join()
+    }
+
+    private func enter(_ phase: Phase) {
+        inner.wakeAll { inner in
+            if case .stopped = inner.phase { return }
+            inner.phase = phase
+            if case .wanted = phase, inner.thread == nil {
+                inner.thread = WorkThread { self.run() }
+            }
+        }
+    }
+
+    private func run() {
+        while let revision: Int64 = inner.wait(Self.takeWork) { prepare(at: revision) }
+    }
+
+    private static func takeWork(_ inner: inout Inner) -> Int64?? {
+        if case .stopped = inner.phase { return .some(nil) }
+        guard case .wanted(let revision) = inner.phase else { return nil }
+        inner.phase = .working
+        return revision
+    }
+
+    private func prepare(at revision: Int64) {
+        var scan: PackingScan = inner.withLock { $0.scan }
+        // The pool reports damage. After any other error the next revision brings another try.
+        let batch: PackingScan.Batch? = try? readers.read { view throws(KeyspaceError) in
+            try scan.next(view)
+        }
+        guard let batch else { return enter(.idle(doneAt: revision)) }
+        inner.withLock { $0.scan = scan }
+        enter(batch.chunks.isEmpty ? .idle(doneAt: batch.hasMore ? nil : revision) : .ready(batch))
+    }
+}
+
+extension Keyspace {
+    /// Carries on with packing old records; true while there may be more. The caller only moves
+    /// chunks that another thread has compressed. Nothing changes that a client can read.
+    @discardableResult
+    public func packStep() throws(KeyspaceError) -> Bool {
+        // A copy that is being made would not get the batch.
+        guard backlog.withLock({ $0 == nil }) else { return true }
+        do throws(KeyspaceError) {
+            return try packer.step(revision: revision) { batch throws(KeyspaceError) in
+                try change(loadsPrevious: false) { applier throws(KeyspaceError) in
+                    try applier.move(batch)
+                }
+            }
+        } catch {
+            // Packing can wait for room.
+            guard error.code == .noSpace else { throw error }
+            return false
+        }
+    }
+}

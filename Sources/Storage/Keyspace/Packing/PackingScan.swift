@@ -1,0 +1,129 @@
+public import Basics
+import LMDB
+
+/// Which chunks of `records` move to `packed`: docs/internals/formats/keyspace.md.
+public struct PackingRules: Sendable {
+    /// Nothing is packed while `records` takes no more than this.
+    public var plainBytesMax: Int64 = 128 << 20
+    /// So many of the newest revisions stay plain, for watchers and guards.
+    public var recentRevisions: Int64 = 2000
+    /// Of plain chunks in one step.
+    public var stepBytes: Int = 1 << 20
+    /// Only changes of these keys are packed: the dictionary knows no other values.
+    public var prefixes: [Bytes] = [Bytes("/registry/".utf8), Bytes("/martlet/".utf8)]
+
+    public init() {}
+
+    /// Packs all but the newest revision of any store, a few chunks at a time: for simulators.
+    public static var eager: PackingRules {
+        var rules = PackingRules()
+        (rules.plainBytesMax, rules.recentRevisions) = (0, 0)
+        (rules.stepBytes, rules.prefixes) = (5000, [[]])
+        return rules
+    }
+}
+
+/// Goes over `records` once, oldest first, and packs what the rules name. It changes nothing.
+struct PackingScan: Sendable {
+    struct Batch: Sendable {
+        /// In the order of their keys.
+        var chunks: [(key: Bytes, packed: Bytes)] = []
+        /// The step ended at its limit, and the next one may find more.
+        var hasMore: Bool = false
+    }
+
+    /// What a chunk that is passed over counts towards a step.
+    private static let skippedBytes: Int = 64
+
+    private let rules: PackingRules
+    /// The key of the last chunk that was looked at.
+    private var last: Bytes?
+    /// Whether the rules name that chunk's record.
+    private var isWanted: Bool = true
+
+    init(_ rules: PackingRules) { self.rules = rules }
+
+    /// The next step's chunks. A damaged one is an error, and is not packed.
+    mutating func next(_ view: StateView) throws(KeyspaceError) -> Batch {
+        var batch = Batch()
+        guard try view.plainBytes() > rules.plainBytesMax else { return batch }
+        let cursor = unsafe try view.cursor(view.tables.records)
+        guard let newest = unsafe try cursor.last().flatMap({ unsafe RecordKey($0.key) }) else {
+            return batch
+        }
+        // The newest record always stays: `records` refuses an append by comparing with it.
+        let end: Int64 = max(0, newest.position.revision) - max(0, rules.recentRevisions)
+        let start: Bytes = try view.scanStart(last)
+        var found = unsafe try withRaw(start) { raw throws(KeyspaceError) in
+            unsafe try cursor.seek(above: raw)
+        }
+        var bytes: Int = 0
+        var passed: RecordKey?
+        while let entry = unsafe found, !batch.hasMore {
+            guard let key = unsafe RecordKey(entry.key) else {
+                throw unsafe KeyspaceError(damaged: .records, entry.key, "not a record's key")
+            }
+            guard key.position.revision < end else { break }
+            bytes += unsafe try take(entry, key, view, into: &batch)
+            batch.hasMore = bytes >= rules.stepBytes
+            passed = key
+            unsafe found = try cursor.next(after: entry.key)
+        }
+        if let passed { last = unsafe withUnsafeBytes(of: passed) { unsafe Bytes($0) } }
+        return batch
+    }
+
+    /// Returns what the chunk counts towards the step.
+    private mutating func take(
+        _ entry: Cursor.Entry, _ key: RecordKey, _ view: StateView, into batch: inout Batch
+    ) throws(KeyspaceError) -> Int {
+        if key.chunk == 0 {
+            let content = unsafe entry.value.dropFirst(RecordHeader.bytes)
+            isWanted = rules.prefixes.contains { unsafe content.starts(with: $0) }
+        }
+        guard isWanted else { return Self.skippedBytes }
+        guard unsafe view.isIntact(entry.value, key) else { throw StateView.damaged(key) }
+        if let packed: Bytes = unsafe PackedChunk.pack(entry.value, under: entry.key) {
+            batch.chunks.append((unsafe Bytes(entry.key), packed))
+        }
+        return max(Self.skippedBytes, unsafe entry.value.count)
+    }
+}
+
+extension StateView {
+    /// What the pages of `records` take.
+    func plainBytes() throws(KeyspaceError) -> Int64 {
+        try lmdb { () throws(LMDBError) in unsafe try transaction.bytes(of: tables.records) }
+    }
+
+    /// The key after which a scan goes on. A new one begins behind what is packed.
+    fileprivate func scanStart(_ last: Bytes?) throws(KeyspaceError) -> Bytes {
+        if let last { return last }
+        return try lastPackedKey() ?? [0]
+    }
+
+    fileprivate func lastPackedKey() throws(KeyspaceError) -> Bytes? {
+        guard let packed: Database = packedTable else { return nil }
+        let cursor = unsafe try cursor(packed)
+        return unsafe try cursor.last().map { unsafe Bytes($0.key) }
+    }
+}
+
+extension Applier {
+    /// Moves chunks to `packed`, except those that a compaction has removed since they were read.
+    mutating func move(_ batch: PackingScan.Batch) throws(KeyspaceError) {
+        guard let table: Database = tables.packed else { return }
+        let last: Bytes = try view.lastPackedKey() ?? []
+        // Appending fills the pages. A defragmented copy may have later chunks already.
+        for (key, packed) in batch.chunks where isOrderedBefore(last, key) {
+            guard try delete(key, in: tables.records) else { continue }
+            unsafe try withRaw(key) { raw throws(KeyspaceError) in
+                try lmdb { () throws(LMDBError) in
+                    unsafe try changes.append(raw, count: packed.count, in: table)
+                        .copyBytes(from: packed)
+                }
+            }
+            stored.hasPacked = true
+        }
+    }
+}
