@@ -130,14 +130,14 @@ import Testing
         world.read(2)
         #expect(world.network.map(\.to) == [2])
         world.settle(silent: 2)
-        #expect(world.openReads.count == 1)
+        #expect(world.openReads.count == 1 && world.replicas[0].raft.isConfirmingReads)
         if isReported {
             world.replicas[0].raft.unreachable(2)
         } else {
             world.replicas[0].raft.tick()
         }
         world.settle(silent: 2)
-        #expect(world.openReads.isEmpty)
+        #expect(world.openReads.isEmpty && !world.replicas[0].raft.isConfirmingReads)
         world.read(3)
         #expect(world.network.map(\.to) == [3])
     }

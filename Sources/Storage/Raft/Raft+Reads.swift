@@ -13,6 +13,11 @@ extension Raft {
         }
     }
 
+    /// Whether this leader asks about no further read until a quorum has answered.
+    public var isConfirmingReads: Bool {
+        configuration.leaseNanoseconds == 0 && reads.newestNumber != 0
+    }
+
     /// The time by the shell's clock, which never goes back; told before the inputs of a round.
     /// Only leases need it.
     public mutating func setClock(_ nanoseconds: UInt64) {

@@ -84,9 +84,10 @@ final class CoreRunner: @unchecked Sendable {
         guard !core.hasMore else { return false }
         let due: MonotonicTime = core.nextRound
         let (rests, isSooner): (Bool, Bool) = alarm.withLock { alarm in
-            guard inbox.whenFilled({ self.transport.loop.run { self.runOnLoop() } }) else {
-                return (false, false)
+            let rests: Bool = inbox.whenFilled(gathers: core.gathersReads) {
+                self.transport.loop.run { self.runOnLoop() }
             }
+            guard rests else { return (false, false) }
             alarm.due = due
             if let look = alarm.look, look <= due { return (true, false) }
             alarm.look = due

@@ -20,6 +20,8 @@ import Glibc
     private var isClosed = false
     /// Called once, in the place of waking the taker.
     private var standIn: (@Sendable () -> Void)?
+    /// Said with `standIn`: items that may gather can wait.
+    private var gathers: Bool = false
 
     init(limit: Int) {
         self.limit = limit
@@ -43,15 +45,15 @@ import Glibc
     }
 
     /// False when the queue is full. What `canWait` is taken with what comes next, or at the
-    /// taker's deadline.
-    func send(_ item: Element, canWait: Bool = false) -> Bool {
+    /// taker's deadline; so is what `mayGather`, if `whenFilled` was told that it gathers.
+    func send(_ item: Element, canWait: Bool = false, mayGather: Bool = false) -> Bool {
         unsafe pthread_mutex_lock(mutex)
         guard items.count - head < limit, !isClosed else {
             unsafe pthread_mutex_unlock(mutex)
             return false
         }
         items.append(item)
-        unlockAndWake(unless: canWait)
+        unlockAndWake(unless: canWait || mayGather && gathers && standIn != nil)
         return true
     }
 
@@ -86,18 +88,22 @@ import Glibc
 
     /// For a taker that does not wait here: the sender of the next item that cannot wait calls
     /// `standIn`. False, and nothing is called, if there are items already.
-    func whenFilled(_ standIn: @escaping @Sendable () -> Void) -> Bool {
+    func whenFilled(gathers: Bool, _ standIn: @escaping @Sendable () -> Void) -> Bool {
         unsafe pthread_mutex_lock(mutex)
         defer { unsafe pthread_mutex_unlock(mutex) }
-        if items.isEmpty { self.standIn = standIn }
-        return items.isEmpty
+        guard items.isEmpty else { return false }
+        self.standIn = standIn
+        self.gathers = gathers
+        return true
     }
 
     /// Takes back what `whenFilled` was given; false if it is called instead, or has been.
     func cancelWhenFilled() -> Bool {
         unsafe pthread_mutex_lock(mutex)
         defer { unsafe pthread_mutex_unlock(mutex) }
-        return standIn.take() != nil
+        guard standIn != nil else { return false }
+        standIn = nil
+        return true
     }
 
     /// As `take`, without waiting.
@@ -110,7 +116,8 @@ import Glibc
 
     func wakeUp() {
         unsafe pthread_mutex_lock(mutex)
-        let standIn: (@Sendable () -> Void)? = items.isEmpty ? nil : standIn.take()
+        let standIn: (@Sendable () -> Void)? = items.isEmpty ? nil : standIn
+        if standIn != nil { self.standIn = nil }
         unsafe pthread_mutex_unlock(mutex)
         if let standIn { standIn() } else { unsafe pthread_cond_signal(condition) }
     }

@@ -141,7 +141,7 @@ public final class Replica: Sendable {
         on queue: (any WorkQueue)? = nil, _ done: @escaping Completion<Keyspace>
     ) {
         let read = PendingRead(deadline: deadline(), queue: queue, done: done)
-        if !shared.inbox.send(.read(read)) { done(.failure(.tooManyRequests)) }
+        if !shared.inbox.send(.read(read), mayGather: true) { done(.failure(.tooManyRequests)) }
     }
 
     /// As `readBarrier`, for reading keys. A cluster's only member needs no barrier for that, and

@@ -17,7 +17,7 @@ final class ReplicaShared: Sendable {
     private let alone = Atomic(false)
     private let outOfService = Atomic(false)
     private let hashes = Atomic(0)
-    /// When the size of the keyspace file was looked at; the replica's thread only.
+    /// When the size of the keyspace file was looked at, by the thread that runs the core.
     private let fileNoted = Atomic<UInt64>(0)
 
     /// See `ReplicaEnvironment`.

@@ -6,7 +6,7 @@ import ReplicaCore
 import WriteAheadLog
 
 /// The world round a replica's core: its directory, the log's thread, the connections to its peers,
-/// the reading threads, and whoever calls `Replica`. Used by the replica's thread only.
+/// the reading threads, and whoever calls `Replica`. Used only by the thread that runs the core.
 final class ReplicaShell: ReplicaEnvironment {
     private let settings: ReplicaSettings
     private let directory: ReplicaDirectory

@@ -3,6 +3,10 @@ import Raft
 extension ReplicaCore {
     private static let shortRoundBytesMax: Int = 256 << 10
 
+    /// Whether a new read would only wait for the confirmation that is under way, so that it needs
+    /// no round before the next input or `nextRound`.
+    public var gathersReads: Bool { raft?.isConfirmingReads == true }
+
     /// Whether a round with these inputs is expected to take little time and to wait for no file,
     /// so that a thread which has other duties may run it.
     public func isShort(_ inputs: [ReplicaInput]) -> Bool {

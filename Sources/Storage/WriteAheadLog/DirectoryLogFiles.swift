@@ -84,6 +84,7 @@ private final class DiskFile: LogFile {
     /// written, or pages that are not in memory, a small write costs its sync a change of the file
     /// system's own records, or waits until the page is read.
     private static let zerosBytes: UInt64 = 256 << 10
+    private static let pageBytes: UInt64 = 4096
 
     private var descriptor: Int32
     private let path: String
@@ -134,8 +135,8 @@ private final class DiskFile: LogFile {
     func write(_ bytes: Bytes, at offset: UInt64) throws(LogError) {
         try put(bytes, at: offset)
         let end = offset + UInt64(bytes.count)
-        let start = cached.isEmpty ? offset : min(cached.lowerBound, offset)
-        cached = start..<max(cached.upperBound, end)
+        let first = cached.isEmpty ? offset : min(cached.lowerBound, offset)
+        cached = first..<max(cached.upperBound, end)
         guard end > blank.lowerBound, end < blank.upperBound else { return }
         // The next write is likely to be as large, and to reach past the zeros anyway.
         guard UInt64(bytes.count) < Self.zerosBytes / 2 else {
@@ -143,7 +144,15 @@ private final class DiskFile: LogFile {
             return
         }
         let next = min(blank.upperBound, (end / Self.zerosBytes + 1) * Self.zerosBytes)
-        try put(Bytes(repeating: 0, count: Int(next - end)), at: end)
+        // Linux keeps pages together that one call wrote, and charges the process for all of them
+        // whenever one is changed.
+        let step: UInt64 = UInt64(bytes.count) < Self.pageBytes ? Self.pageBytes : Self.zerosBytes
+        var start: UInt64 = end
+        while start < next {
+            let stop: UInt64 = min(next, (start / step + 1) * step)
+            try put(Bytes(repeating: 0, count: Int(stop - start)), at: start)
+            start = stop
+        }
         blank = next..<blank.upperBound
     }
 

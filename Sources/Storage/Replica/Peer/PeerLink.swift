@@ -126,6 +126,12 @@ final class PeerLink: Sendable {
             return (state.channel, state.pending)
         }
         guard let channel else { return }
+        // Nearly always: counting until it is written would cost a promise, and bound nothing.
+        if pending.count == 1, pending[0].count <= Self.pieceBytesMax, channel.isWritable {
+            state.withLock { $0.writingBytes = max(0, $0.writingBytes - pending[0].count) }
+            return channel.pipeline.syncOperations.writeAndFlush(
+                NIOAny(channel.allocator.buffer(bytes: pending[0])), promise: nil)
+        }
         for bytes in pending {
             channel.write(channel.allocator.buffer(bytes: bytes)).whenComplete { _ in
                 self.state.withLock { $0.writingBytes = max(0, $0.writingBytes - bytes.count) }
