@@ -21,8 +21,8 @@ import WriteAheadLog
             var expected = Bytes()
             var reserved: UInt64 = 65_536
             while expected.count < 1_500_000 {
-                let bytes = Bytes(
-                    repeating: UInt8(1 + random.below(255)), count: 512 * (1 + random.below(400)))
+                let sectors = 1 + random.below(random.chance(1, in: 2) ? 8 : 400)
+                let bytes = Bytes(repeating: UInt8(1 + random.below(255)), count: 512 * sectors)
                 while reserved < expected.count + bytes.count { reserved *= 2 }
                 try file.reserve(reserved)
                 try file.write(bytes, at: UInt64(expected.count))

@@ -2,8 +2,8 @@ import Basics
 
 extension Raft {
     /// Sends every member what it lacks, as far as its window allows and one Ready takes.
-    mutating func sendAppends() {
-        for slot in peers.indices where !mayPostponeAppend(slot) {
+    mutating func sendAppends(postponing: Bool = true) {
+        for slot in peers.indices where !postponing || !mayPostponeAppend(slot) {
             var bytes = 0
             while bytes < configuration.readyBytesMax,
                 peers[slot].wantsAppend(
@@ -13,6 +13,14 @@ extension Raft {
             }
             if isHeldByBytes(peers[slot]) { tally.heldAppends += 1 }
         }
+    }
+
+    /// The appends that were postponed, and any other message that may leave now. For a shell that
+    /// is about to be busy for long.
+    public mutating func takePostponed() -> [Message] {
+        sendAppends(postponing: false)
+        defer { output.messages = [] }
+        return output.messages
     }
 
     /// Whether an append would be of no use to a member before the next one. What ends the wait is

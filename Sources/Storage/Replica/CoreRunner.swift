@@ -16,7 +16,7 @@ final class CoreRunner: @unchecked Sendable {
 
     /// What the loop tells the replica's thread.
     private enum Word {
-        /// It has the core back, with the inputs of the next round in `batch`.
+        /// It has the core back: interrupted, stopping, or with the next inputs in `batch`.
         case returned
         case failed(ReplicaFailure)
         /// A round is due before it would wake up.
@@ -58,7 +58,7 @@ final class CoreRunner: @unchecked Sendable {
             while !core.isStopping {
                 if transport.hasLinks, rest() {
                     try waitForCore()
-                    if core.isStopping { break }
+                    if core.isStopping, !core.isInterrupted { break }
                 } else {
                     inbox.take(into: &batch, until: core.nextRound)
                 }
@@ -72,10 +72,11 @@ final class CoreRunner: @unchecked Sendable {
         }
     }
 
-    private func step() throws(ReplicaFailure) {
+    private func step(isBrief: Bool = false) throws(ReplicaFailure) {
         use.begin()
         defer { use.end() }
-        try core.step(batch, now: .now())
+        if core.isInterrupted { return try core.resume() }
+        try core.step(batch, now: .now(), isBrief: isBrief)
     }
 
     /// Lets go of the core: the loop takes it up with the next input, or the replica's thread when
@@ -97,7 +98,7 @@ final class CoreRunner: @unchecked Sendable {
         return rests
     }
 
-    /// Returns with the core, and the inputs of its next round in `batch`.
+    /// Returns with the core, as `Word.returned` describes.
     private func waitForCore() throws(ReplicaFailure) {
         var heard: [Word] = []
         while true {
@@ -125,8 +126,10 @@ final class CoreRunner: @unchecked Sendable {
         guard rounds < Self.loopRoundsMax, core.isShort(batch) else {
             return words.sendAlways(.returned)
         }
-        do throws(ReplicaFailure) { try step() } catch { return words.sendAlways(.failed(error)) }
-        guard !core.isStopping else { return words.sendAlways(.returned) }
+        do throws(ReplicaFailure) { try step(isBrief: true) } catch {
+            return words.sendAlways(.failed(error))
+        }
+        guard !core.isStopping, !core.isInterrupted else { return words.sendAlways(.returned) }
         // Behind the writes to the peers: what comes in during those makes one round.
         transport.loop.run {
             if !self.rest() { self.runOnLoop(after: rounds + 1) }

@@ -8,12 +8,22 @@ extension ReplicaCore {
     private static let roundBytesMax = 2 << 20
 
     /// Does what Raft has for us: everything, or as much as a round may.
-    func drain() throws(ReplicaFailure) {
+    func drain(isBrief: Bool = false) throws(ReplicaFailure) {
         var bytes = 0
         hasMore = false
         while !hasMore, let ready = raft?.takeReady() {
             bytes += ready.entryBytes
-            try handle(ready)
+            begin(ready)
+            let commands: [Command?] = try ready.committed.map(Self.command)
+            if Self.mayTakeLong(ready.committed, commands) {
+                // No heartbeat leaves meanwhile: followers that apply the same do not miss them.
+                environment.send(raft?.takePostponed() ?? [])
+                if isBrief {
+                    interrupted = (ready, commands)
+                    return
+                }
+            }
+            try finish(ready, commands)
             hasMore = bytes >= Self.roundBytesMax
         }
         // What of them was to be installed came with the first Ready; the rest is of no use.
@@ -21,7 +31,8 @@ extension ReplicaCore {
         activateLessor()
     }
 
-    private func handle(_ ready: Ready) throws(ReplicaFailure) {
+    /// What comes before applying.
+    private func begin(_ ready: Ready) {
         // Before anything leaves for a new member.
         if isAlone, raft?.leadsAlone != true { setAlone(false) }
         // The log goes first: its sync runs while the rest of this happens.
@@ -35,7 +46,11 @@ extension ReplicaCore {
         environment.send(ready.messages)
         for parting in ready.partings { explain(parting) }
         if let change = ready.leaderChange { leaderChanged(change) }
-        if !ready.committed.isEmpty { try apply(ready.committed) }
+    }
+
+    /// - Parameter commands: of `ready.committed`; nil for a change of members.
+    func finish(_ ready: Ready, _ commands: [Command?]) throws(ReplicaFailure) {
+        if !ready.committed.isEmpty { try apply(ready.committed, commands) }
         if let meta = ready.snapshotToInstall { install(meta, keepsLog: ready.keepsLog) }
         for read in ready.entriesToRead {
             environment.readLog(read, through: (raft?.firstIndex ?? 1) - 1)
@@ -60,18 +75,21 @@ extension ReplicaCore {
     }
 
     /// Applies committed entries in one transaction and answers who waits for them.
-    private func apply(_ entries: [Entry]) throws(ReplicaFailure) {
+    private func apply(_ entries: [Entry], _ commands: [Command?]) throws(ReplicaFailure) {
         var batch: [AppliedEntry] = []
         batch.reserveCapacity(entries.count)
         var isMembershipChanged = false
-        for entry in entries {
+        for (entry, decoded) in zip(entries, commands) {
             if entry.kind == .membership { isMembershipChanged = true }
             let command: Command
-            do throws(DecodingFailure) {
-                command = try self.command(of: entry)
-            } catch {
-                throw ReplicaFailure(
-                    .corrupt, "entry \(entry.index) of the log does not decode: \(error)")
+            if let decoded {
+                command = changeAlarms(decoded)
+            } else {
+                do throws(DecodingFailure) {
+                    command = try changeMembers(try MembershipChange(decoding: entry.payload))
+                } catch {
+                    throw Self.failure(decoding: entry, error)
+                }
             }
             // Members and alarms are read from the status, which follows at the end of the round.
             if case .membership = command { setAlone(false) }
@@ -132,11 +150,15 @@ extension ReplicaCore {
         return endsLeases
     }
 
-    private func command(of entry: Entry) throws(DecodingFailure) -> Command {
-        switch entry.kind {
-        case .normal: changeAlarms(try Command(decoding: entry.payload))
-        case .membership: try changeMembers(try MembershipChange(decoding: entry.payload))
+    private static func command(of entry: Entry) throws(ReplicaFailure) -> Command? {
+        guard entry.kind == .normal else { return nil }
+        do throws(DecodingFailure) { return try Command(decoding: entry.payload) } catch {
+            throw failure(decoding: entry, error)
         }
+    }
+
+    private static func failure(decoding entry: Entry, _ error: DecodingFailure) -> ReplicaFailure {
+        ReplicaFailure(.corrupt, "entry \(entry.index) of the log does not decode: \(error)")
     }
 
     private func changeAlarms(_ command: Command) -> Command {

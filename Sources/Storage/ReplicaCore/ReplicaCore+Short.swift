@@ -1,14 +1,15 @@
+import Keyspace
 import Raft
 
 extension ReplicaCore {
     private static let shortRoundBytesMax: Int = 256 << 10
+    private static let shortRoundChangesMax: Int = 256
 
     /// Whether a new read would only wait for the confirmation that is under way, so that it needs
     /// no round before the next input or `nextRound`.
     public var gathersReads: Bool { raft?.isConfirmingReads == true }
 
-    /// Whether a round with these inputs is expected to take little time and to wait for no file,
-    /// so that a thread which has other duties may run it.
+    /// Whether a thread that has other duties may begin a brief round with these inputs.
     public func isShort(_ inputs: [ReplicaInput]) -> Bool {
         var bytes: Int = 0
         for input in inputs {
@@ -25,5 +26,37 @@ extension ReplicaCore {
             }
         }
         return !hasMore && bytes <= Self.shortRoundBytesMax
+    }
+
+    /// A few bytes may stand for any number of keys: a range, or those of a lease.
+    static func mayTakeLong(_ entries: [Entry], _ commands: [Command?]) -> Bool {
+        var changes: Int = 0
+        for case let command? in commands {
+            switch command.unstamped {
+            case .leaseRevoke: return true
+            case .transaction(let request) where request.hasRange: return true
+            default: changes += command.changeCount
+            }
+        }
+        return changes > shortRoundChangesMax
+            || entries.reduce(0) { $0 + $1.payload.count } > shortRoundBytesMax
+    }
+}
+
+extension TransactionRequest {
+    fileprivate var hasRange: Bool {
+        compares.contains { $0.range.end != .single } || success.contains(where: \.hasRange)
+            || failure.contains(where: \.hasRange)
+    }
+}
+
+extension Operation {
+    fileprivate var hasRange: Bool {
+        switch self {
+        case .put: false
+        case .range(let request): request.range.end != .single
+        case .deleteRange(let request): request.range.end != .single
+        case .transaction(let request): request.hasRange
+        }
     }
 }

@@ -91,6 +91,8 @@ public final class ReplicaCore {
     private var appliedAtTick: UInt64 = 0
     /// Raft has something for us that this round was too full for.
     public internal(set) var hasMore = false
+    /// The Ready that a brief round stopped in, with its committed entries decoded.
+    var interrupted: (ready: Ready, commands: [Command?])?
     /// `.stop` came: the caller ends with `stop()`.
     public internal(set) var isStopping = false
     /// Whom this replica followed last, for the metrics.
@@ -202,10 +204,13 @@ public final class ReplicaCore {
 
     /// One round: takes in what came, and does all that follows from it.
     ///
-    /// - Parameter now: not before the time of the last round.
+    /// - Parameters:
+    ///   - now: not before the time of the last round.
+    ///   - isBrief: Stop before entries that may take long to apply: see `isInterrupted`.
     public func step(
-        _ inputs: [ReplicaInput], now: MonotonicTime
+        _ inputs: [ReplicaInput], now: MonotonicTime, isBrief: Bool = false
     ) throws(ReplicaFailure) {
+        precondition(!isInterrupted, "a round begins before the last one has ended")
         let tickTime = now.advanced(milliseconds: slack / 2)
         let restEnd = nextTick.advanced(milliseconds: rest)
         let owesTick = isResting && tickTime >= restEnd
@@ -229,7 +234,23 @@ public final class ReplicaCore {
             }
             nextTick = now.advanced(milliseconds: settings.heartbeatMilliseconds)
         }
+        try drain(isBrief: isBrief)
+        if !isInterrupted { endRound() }
+    }
+
+    /// Whether a brief round has stopped halfway. The next call must be `resume`.
+    public var isInterrupted: Bool { interrupted != nil }
+
+    /// Does the rest of an interrupted round.
+    public func resume() throws(ReplicaFailure) {
+        guard let (ready, commands) = interrupted else { return }
+        interrupted = nil
+        try finish(ready, commands)
         try drain()
+        endRound()
+    }
+
+    private func endRound() {
         if invited != openInvitations { connect() }
         stopIfHandedOver()
         isResting = mayRest

@@ -1,0 +1,60 @@
+import Basics
+import Keyspace
+import Raft
+import ReplicaCore
+import Testing
+
+@Suite struct LongApplyTests {
+    private static let put = Operation.put(PutRequest(key: [1], value: [2]))
+    private static let wide = Operation.deleteRange(DeleteRangeRequest(.all))
+
+    private static func transaction(_ operations: Operation...) -> Command {
+        .transaction(TransactionRequest(success: operations))
+    }
+
+    /// Entry 2 is `command`, entry 3 a put, and neither is acknowledged.
+    private func leader(of command: Command) throws -> CoreFixture {
+        let fixture = try CoreFixture { $0.campaignsAtOnce = true }
+        try fixture.elect()
+        try fixture.step([2, 3].map { fixture.message(from: $0, .appended(index: 1)) })
+        try fixture.step([fixture.write(command)])
+        try fixture.step([fixture.write(Self.transaction(Self.put))])
+        return fixture
+    }
+
+    /// Those who were told that entry 2 is committed.
+    private func told(_ fixture: CoreFixture) -> [UInt64] {
+        fixture.environment.messages.compactMap { message in
+            if case .append(_, _, _, commit: 2) = message.body { message.to } else { nil }
+        }
+    }
+
+    @Test(
+        arguments: [
+            transaction(wide), .leaseRevoke(id: 5),
+            transaction(.transaction(TransactionRequest(success: [], failure: [wide]))),
+            transaction(.put(PutRequest(key: [1], value: Bytes(repeating: 0, count: 300_000)))),
+        ], [false, true])
+    func `Followers hear of a commit that may take long before the leader applies it`(
+        command: Command, isBrief: Bool
+    ) throws {
+        let fixture = try leader(of: command)
+        defer { fixture.end() }
+        try fixture.core.step(
+            [fixture.message(.appended(index: 2))], now: fixture.now, isBrief: isBrief)
+        #expect(told(fixture) == [2, 3])
+        #expect(fixture.core.isInterrupted == isBrief)
+        #expect(fixture.environment.keyspace?.appliedIndex == (isBrief ? 1 : 2))
+        try fixture.core.resume()
+        #expect(!fixture.core.isInterrupted && fixture.environment.status.appliedIndex == 2)
+    }
+
+    @Test func `A put is applied in a brief round, and its commit waits for the next`() throws {
+        let fixture = try leader(of: Self.transaction(Self.put))
+        defer { fixture.end() }
+        try fixture.core.step(
+            [fixture.message(.appended(index: 2))], now: fixture.now, isBrief: true)
+        #expect(told(fixture).isEmpty)
+        #expect(!fixture.core.isInterrupted && fixture.environment.status.appliedIndex == 2)
+    }
+}
