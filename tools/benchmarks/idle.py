@@ -24,23 +24,31 @@ def idle_cluster(replicas: int, settle_seconds: int) -> Iterator[Cluster]:
         yield cluster
 
 
+def processes(directory: str) -> Iterator[tuple[pathlib.Path, str]]:
+    """The cluster's folders in /proc, each with its subcommand."""
+    for process in pathlib.Path("/proc").glob("[0-9]*"):
+        try:
+            words = (process / "cmdline").read_text(errors="replace").split("\0")
+        except OSError:
+            continue  # It has ended.
+        if words[0].endswith("martlet") and any(directory in word for word in words):
+            yield process, words[1]
+
+
 def usage(directory: str) -> tuple[dict[str, float], dict[str, float]]:
     """CPU seconds, with those of ended children, and wake-ups of the cluster's processes, summed
     by subcommand."""
     seconds: dict[str, float] = collections.defaultdict(float)
     wakeups: dict[str, float] = collections.defaultdict(float)
-    for process in pathlib.Path("/proc").glob("[0-9]*"):
+    for process, name in processes(directory):
         try:
-            words = (process / "cmdline").read_text(errors="replace").split("\0")
-            if not words[0].endswith("martlet") or not any(directory in word for word in words):
-                continue
             # Linux's id of another process's CPU clock, as clock_getcpuclockid makes it.
-            seconds[words[1]] += time.clock_gettime(~int(process.name) << 3 | 2)
+            seconds[name] += time.clock_gettime(~int(process.name) << 3 | 2)
             fields = (process / "stat").read_text().rsplit(")", 1)[1].split()
-            seconds[words[1]] += (int(fields[13]) + int(fields[14])) / TICKS
+            seconds[name] += (int(fields[13]) + int(fields[14])) / TICKS
             for thread in (process / "task").iterdir():
                 status = (thread / "status").read_text()
-                wakeups[words[1]] += int(status.split("\nvoluntary_ctxt_switches:")[1].split()[0])
+                wakeups[name] += int(status.split("\nvoluntary_ctxt_switches:")[1].split()[0])
         except OSError:
             continue  # The process or thread has ended.
     return seconds, wakeups
@@ -68,12 +76,20 @@ def written_bytes(directory: str) -> int:
     return 512 * int(path.read_text().split()[6])
 
 
+def charged_bytes(directory: str) -> int:
+    """By /proc/PID/io: clean pages that the processes changed, without the file system's own."""
+    return sum(int((process / "io").read_text().split("\nwrite_bytes:")[1].split()[0])
+               for process, _ in processes(directory))
+
+
 def measure_disk(options: argparse.Namespace) -> None:
     expiry = int(pathlib.Path("/proc/sys/vm/dirty_expire_centisecs").read_text()) / 100
     with idle_cluster(1, options.settle_seconds) as cluster:
         os.sync()
         before, start = written_bytes(cluster.directory), time.monotonic()
+        charged = -charged_bytes(cluster.directory)
         time.sleep(options.disk_seconds)
+        charged += charged_bytes(cluster.directory)
         during, passed = written_bytes(cluster.directory) - before, time.monotonic() - start
         os.sync()
         cached = written_bytes(cluster.directory) - before - during
@@ -81,6 +97,8 @@ def measure_disk(options: argparse.Namespace) -> None:
     daily = (during / passed + cached / max(passed, expiry)) * DAY_SECONDS
     print(f"one replica: {daily / 1e6:.0f} MB a day ({during / 1e3:.0f} kB in {passed:.0f} s, and"
           f" {cached / 1e3:.0f} kB in the page cache, which is written back every {expiry:.0f} s)")
+    print(f"one replica, by /proc/PID/io: {charged / 1e3:.0f} kB in {passed:.0f} s, the page cache"
+          " included")
 
 
 def main(arguments: list[str]) -> int:
