@@ -54,4 +54,57 @@ struct NodeSorterTests {
         try await users.shutdownGracefully()
         try await nodes.shutdownGracefully()
     }
+
+    /// Tasks of one loop run in the order of their deadlines.
+    private func waitForRelease(on loop: any EventLoop) async throws {
+        try await loop.flatSubmit { loop.scheduleTask(in: IdleBuffers.delay) {}.futureResult }.get()
+    }
+
+    @Test func `A node's connection works on after its buffers were released`() async throws {
+        let pki = try TestPKI()
+        let group = MultiThreadedEventLoopGroup(numberOfThreads: 1)
+        let server = try await HTTPServer.start(
+            host: "127.0.0.1", port: 0, tls: pki.serverOptions(.optional), group: group,
+            nodeGroup: group, handler: Place(nodeLoop: group.next()))
+        var tls = try pki.clientOptions("a")
+        tls.isFromNode = true
+        let client = try await HTTPClientConnection.connect(
+            host: "127.0.0.1", port: server.port, tls: tls, group: group)
+        for count in [300_000, 20_000] {
+            let body = Bytes((0..<count).map { UInt8($0 % 251) })
+            let answer = try await client.request(
+                HTTPClientRequest(method: "POST", target: "/"), body: body)
+            #expect(answer.body == Bytes("nodes a ".utf8) + body)
+            if count > 20_000 { try await waitForRelease(on: group.next()) }
+        }
+        client.close()
+        await server.stop()
+        try await group.shutdownGracefully()
+    }
+
+    @Test func `A release empties the buffer of TLS, and not what was read from it`() async throws {
+        final class Keeper: ChannelInboundHandler, Sendable {
+            typealias InboundIn = ByteBuffer
+            let kept = Locked(ByteBuffer())
+
+            func channelRead(context: ChannelHandlerContext, data: NIOAny) {
+                let buffer = unwrapInboundIn(data)
+                kept.withLock { $0 = buffer }
+                context.fireChannelRead(data)
+            }
+        }
+        let group = MultiThreadedEventLoopGroup(numberOfThreads: 1)
+        let (tls, reader) = (Keeper(), Keeper())
+        let channel = try await DatagramBootstrap(group: group).bind(host: "127.0.0.1", port: 0)
+            .get()
+        try await channel.eventLoop.submit {
+            try channel.pipeline.syncOperations.addHandlers(IdleBuffers.around(tls) + [reader])
+            channel.pipeline.fireChannelRead(ByteBuffer(repeating: 7, count: 1 << 18))
+        }.get()
+        try await waitForRelease(on: channel.eventLoop)
+        #expect(tls.kept.withLock { $0.getInteger(at: 1 << 17, as: UInt8.self) } == 0)
+        #expect(reader.kept.withLock { $0 } == ByteBuffer(repeating: 7, count: 1 << 18))
+        try await channel.close()
+        try await group.shutdownGracefully()
+    }
 }
