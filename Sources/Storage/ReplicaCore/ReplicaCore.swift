@@ -342,11 +342,7 @@ public final class ReplicaCore {
         announceIfDue()
         releaseLog()
         try compactWhenIdle()
-        if isStateKnown {
-            do throws(KeyspaceError) { try keyspace.packStep() } catch {
-                throw ReplicaFailure(error)
-            }
-        }
+        try packRecords()
         askForHashes()
         try advanceDivergence()
         submitLateQuestions()
@@ -371,6 +367,12 @@ public final class ReplicaCore {
         do throws(KeyspaceError) { try keyspace.compactStep() } catch {
             throw ReplicaFailure(error)
         }
+    }
+
+    /// Not while a member may run release 0.3: until then this one can go back, too.
+    private func packRecords() throws(ReplicaFailure) {
+        guard isStateKnown, !space.isLow, !cluster.members.isEmpty, doAllReadOrigins else { return }
+        do throws(KeyspaceError) { try keyspace.packStep() } catch { throw ReplicaFailure(error) }
     }
 
     /// In a new cluster one replica does not wait for an election timeout.

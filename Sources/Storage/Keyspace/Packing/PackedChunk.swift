@@ -12,6 +12,7 @@ enum PackedChunk {
     /// Zstandard's working memory for one call at a time.
     @safe private final class Context: @unchecked Sendable {
         // Sendable because whoever uses it has taken it out of `idle`.
+        let use: ExclusiveUse = ExclusiveUse()
         let compression: OpaquePointer? = unsafe ZSTD_createCCtx()
         let decompression: OpaquePointer? = unsafe ZSTD_createDCtx()
 
@@ -87,6 +88,8 @@ enum PackedChunk {
     private static func withContext(_ body: (Context) -> Int) -> Int {
         let context: Context = idle.withLock { $0.popLast() } ?? Context()
         defer { idle.withLock { $0.append(context) } }
+        context.use.begin()
+        defer { context.use.end() }
         return body(context)
     }
 }
