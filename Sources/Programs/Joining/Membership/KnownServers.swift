@@ -43,9 +43,9 @@ package final class KnownServers: Sendable {
     }
 
     /// Keeps the list and the channel current until the task is cancelled.
-    package func follow(_ channel: GRPCChannel, onChange: ([ServerAddress]) -> Void = { _ in })
-        async
-    {
+    package func follow(
+        _ channel: GRPCChannel, onChange: ([ServerAddress]) async -> Void = { _ in }
+    ) async {
         guard host != nil else { return }
         var last: [ServerAddress] = []
         await ServerList(RemoteStore(channel: channel)).follow { listed in
@@ -53,7 +53,7 @@ package final class KnownServers: Sendable {
             last = listed
             set(listed)
             channel.setEndpoints(endpoints)
-            onChange(listed)
+            await onChange(listed)
         }
     }
 
@@ -75,7 +75,9 @@ package final class KnownServers: Sendable {
         adjust()
         await follow(channel) { listed in
             adjust()
-            do { try save(listed) } catch { Logger.process.warning("\(error)") }
+            do { try await onThread { try self.save(listed) } } catch {
+                Logger.process.warning("\(error)")
+            }
         }
         let running: [Task<Void, Never>] = Array(tasks.values)
         await withTaskCancellationHandler {

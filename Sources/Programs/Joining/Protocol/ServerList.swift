@@ -15,8 +15,8 @@ public struct ServerList: Sendable {
     static func key(_ name: String) -> Bytes { prefix + name.utf8 }
 
     /// Reports the list now and after each change, until the task is cancelled.
-    public func follow(_ body: ([ServerAddress]) -> Void) async {
-        await store.follow(Self.prefix) { body(Self.decode($0)) }
+    public func follow(_ body: ([ServerAddress]) async -> Void) async {
+        await store.follow(Self.prefix) { await body(Self.decode($0)) }
     }
 
     public func all() async throws -> [ServerAddress] {

@@ -15,11 +15,11 @@ extension Store {
     }
 
     /// Calls `body` with all records, and again after each change, until the task is cancelled.
-    package func follow(_ prefix: Bytes, _ body: ([KeyValue]) -> Void) async {
+    package func follow(_ prefix: Bytes, _ body: ([KeyValue]) async -> Void) async {
         while !Task.isCancelled {
             do {
                 let listed: RangeResponse = try await range(RangeRequest(.prefix(prefix)))
-                body(listed.keyValues)
+                await body(listed.keyValues)
                 let stream: any WatchStream = watch(
                     WatchRequest(.prefix(prefix), startRevision: listed.revision + 1))
                 defer { stream.cancel() }

@@ -1,5 +1,6 @@
 import APIServer
 import Basics
+import Host
 import Joining
 import Logging
 import Pipeline
@@ -50,7 +51,9 @@ extension ControlPlane {
     @Sendable func keepKubeconfigCurrent() async {
         await ServerList(store).follow { servers in
             guard !servers.isEmpty else { return }
-            do { try directory.listInKubeconfig(servers) } catch {
+            do {
+                try await onThread { [directory] in try directory.listInKubeconfig(servers) }
+            } catch {
                 log.warning("the kubeconfig is not updated: \(error)")
             }
         }
