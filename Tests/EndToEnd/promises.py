@@ -35,6 +35,13 @@ SUPPORTED = {
 }
 
 
+def stated_default(argument):
+    """A default that the parser does not know, because the help gives it in words."""
+    found = re.search(r"(?:\(default: |[Bb]y default |Defaults to )(.+?)(?:[:;.]( |$)|\)|$)",
+                      argument.get("abstract", ""))
+    return found and found[1]
+
+
 def commands(with_hidden=False):
     """What the help shows. A later build may hide it, as long as it still takes it."""
     def describe(command, words):
@@ -49,8 +56,8 @@ def commands(with_hidden=False):
                 yield f"required {name} {labels[0] if labels else 'OPERAND'}"
             for label in labels or ["OPERAND"]:
                 yield f"{argument['kind']} {name} {label}"
-                if argument.get("defaultValue"):
-                    yield f"default {name} {label} {argument['defaultValue']}"
+                if default := argument.get("defaultValue") or stated_default(argument):
+                    yield f"default {name} {label} {default}"
                 if argument["kind"] != "flag":
                     yield from (f"value {name} {label} {v}" for v in argument.get("allValues", []))
         for child in command.get("subcommands", []):
