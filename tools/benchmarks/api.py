@@ -47,9 +47,12 @@ class System:
                         "Content-Type": "application/json"}
         self.pids = [pid for pid in family(server.pid) if is_server(pid)] + server.store_pids
         self.watches: list[http.client.HTTPResponse] = []
+        self.watchers: list[http.client.HTTPSConnection] = []
         self.http2 = Client(server.connection.port, server.authority, self.headers["Authorization"])
         self.followers: list[Watch] = []
         self.made = 0
+        self.changes = 0
+        self.names: list[str] = []
         self.followed = 0
         self.least_bytes: dict[str, int] = {}
         self.clients = [self.connect() for _ in range(options.clients)]
@@ -120,6 +123,17 @@ class System:
     def list_protobuf(self, numbers: range, streams: int) -> None:
         self.http2.send(["/api/v1/pods"] * len(numbers), streams, self.least_bytes["list"])
 
+    def change_all(self) -> None:
+        """Gives every pod a new revision, and waits until the server's cache has them."""
+        self.changes += 1
+        body = json.dumps({"metadata": {"annotations": {"change": str(self.changes)}}}).encode()
+        self.reconnect()
+        self.names = self.names or [
+            pod["metadata"]["name"] for pod in json.loads(self.ask(CORE + "/pods"))["items"]]
+        self.http2.send((f"{CORE}/pods/{name}" for name in self.names), 16,
+                        self.least_bytes["pod"], "PATCH", body, "application/merge-patch+json")
+        assert self.count("id%3D0") == 1
+
     def create_protobuf(self, numbers: range, streams: int) -> None:
         self.http2.send([CORE + "/pods"] * len(numbers), streams, self.least_bytes["pod"], "POST",
                         protobuf_pod())
@@ -152,7 +166,14 @@ class System:
             client = self.connect()
             client.request("GET", f"/api/v1/pods?watch=true&resourceVersion={version}"
                            f"&fieldSelector=spec.nodeName%3Dnode-{node}", headers=self.headers)
+            self.watchers.append(client)
             self.watches.append(client.getresponse())
+
+    def close_watches(self) -> None:
+        for client in self.watchers:
+            client.close()
+        for watch in self.watches:
+            watch.close()
 
     def cpu_seconds(self) -> float:
         # The clock that clock_getcpuclockid(3) returns. /proc counts only hundredths of a second.
@@ -204,10 +225,12 @@ def compare(systems: list[System], options: argparse.Namespace) -> None:
     ratios: list[Ratio] = []
 
     def row(subject: str, work: Work, numbers: range, target: int,
-            clients: int = options.clients) -> None:
+            clients: int = options.clients,
+            prepare: Callable[[System], None] = lambda _: None) -> None:
         used = [0.0, 0.0]
         for turn in range(TURNS):
             for side in (turn % 2, 1 - turn % 2):
+                prepare(systems[side])
                 used[side] += systems[side].turn(work, numbers[turn::TURNS], clients)
         figures = [1000 * seconds / len(numbers) for seconds in used]
         ratios.append(report(subject, figures, "ms", target))
@@ -239,6 +262,11 @@ def compare(systems: list[System], options: argparse.Namespace) -> None:
         range(pods, pods + pods // 5), 10)
     memory = [one.private_mib() for one in systems]
     ratios.append(report("private memory afterwards", memory, "MiB", 8))
+    # Last, so that its many writes do not change the state in which the other rows are measured.
+    for system in systems:
+        system.close_watches()
+    row("list all pods after each has changed, protobuf", System.list_protobuf, range(TURNS), 12,
+        clients=1, prepare=System.change_all)
     if options.plot:
         plot(options.plot, "Server CPU and memory: kube-apiserver with etcd / Martlet", ratios)
 
