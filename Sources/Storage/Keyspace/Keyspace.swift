@@ -75,6 +75,8 @@ public final class Keyspace: Sendable {
     private let damageNote: DamageNote
     let crashCount: CrashCount?
     let packer: Packer
+    /// Set while an event loop applies entries, which must not write to the file in bulk.
+    public let isOnEventLoop: Locked<Bool> = Locked(false)
 
     private init(
         _ directory: String, _ options: Options, _ environment: Environment, _ tables: Tables,

@@ -139,7 +139,9 @@ import Glibc
     }
 
     /// Waits for other writers. The transaction belongs to the calling thread.
-    public func beginWrite() throws(LMDBError) -> WriteTransaction {
+    ///
+    /// - Parameter fillsAhead: false saves the bulk write that speeds up a fast-growing file.
+    public func beginWrite(fillsAhead: Bool = true) throws(LMDBError) -> WriteTransaction {
         var transaction: OpaquePointer?
         try check(
             unsafe mdb_txn_begin(handle, nil, 0, &transaction), "begin write to \(path)")
@@ -148,7 +150,9 @@ import Glibc
         }
         writing.begin()
         let writer = unsafe WriteTransaction(handle: transaction, room, self)
-        if let room = unsafe room { unsafe try room.pointee.begin(usedBytes: try usedBytes()) }
+        if let room = unsafe room {
+            unsafe try room.pointee.begin(usedBytes: try usedBytes(), fillsAhead: fillsAhead)
+        }
         return writer
     }
 

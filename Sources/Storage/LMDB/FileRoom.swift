@@ -49,13 +49,14 @@ struct FileRoom {
     }
 
     /// Before the first change of a transaction.
-    mutating func begin(usedBytes: Int) throws(LMDBError) {
+    mutating func begin(usedBytes: Int, fillsAhead: Bool) throws(LMDBError) {
         let growth = usedBytes - self.usedBytes
         self.usedBytes = usedBytes
         addedBytes = 0
         try cover()
         // What the last one took, the next one may take.
-        if growth >= fillBytes { try fill(through: min(promisedBytes, usedBytes + growth)) }
+        guard fillsAhead, growth >= fillBytes else { return }
+        try fill(through: min(promisedBytes, usedBytes + growth))
     }
 
     /// Before an entry of so many bytes is put.

@@ -211,6 +211,8 @@ public final class ReplicaCore {
         _ inputs: [ReplicaInput], now: MonotonicTime, isBrief: Bool = false
     ) throws(ReplicaFailure) {
         precondition(!isInterrupted, "a round begins before the last one has ended")
+        if isBrief { keyspace.isOnEventLoop.withLock { $0 = true } }
+        defer { if isBrief { keyspace.isOnEventLoop.withLock { $0 = false } } }
         let tickTime = now.advanced(milliseconds: slack / 2)
         let restEnd = nextTick.advanced(milliseconds: rest)
         let owesTick = isResting && tickTime >= restEnd

@@ -83,7 +83,9 @@ extension Keyspace {
             throw KeyspaceError(.inputOutput, "the keyspace is closed")
         }
         let began = MonotonicTime.now()
-        let transaction = try lmdb { () throws(LMDBError) in try environment.beginWrite() }
+        let transaction = try lmdb { () throws(LMDBError) in
+            try environment.beginWrite(fillsAhead: !isOnEventLoop.withLock { $0 })
+        }
         var applier = unsafe Applier(
             transaction.changes, readers.tables, stored.withLock { $0 },
             loadsPrevious: loadsPrevious, auth: auth)
