@@ -293,7 +293,7 @@ let layers: KeyValuePairs<String, KeyValuePairs<String, [Target.Dependency]>> = 
             "AgentCore", "Basics", "CMartlet", "CNode", "CSI", "Devices", "Disks", "Documents",
             "DriverClient", "GateCalls", "HTTP", "Host", "HostState", "Kinds", "KubernetesClient",
             "ObjectCache", "Objects", "PodRules", "PodRuntime", "Reconciling", "Resources", "Store",
-            "Streams", "Views", "Volumes", crypto, logging, nioCore, nioPosix,
+            "Streams", "Views", "Volumes", "WebTokens", crypto, logging, nioCore, nioPosix,
         ],
     ],
     "Sandbox": [
@@ -321,8 +321,8 @@ let layers: KeyValuePairs<String, KeyValuePairs<String, [Target.Dependency]>> = 
         ],
         "MartletPlugin": [
             "Admission", "Basics", "Documents", "DynamicAdmission", "HTTP", "Host", "Kinds",
-            "ObjectCache", "Objects", "Pipeline", "Reconciling", "RemoteStore", "Store", "Streams",
-            "Views", logging, nioCore, nioPosix,
+            "KubernetesClient", "ObjectCache", "Objects", "Pipeline", "Reconciling", "RemoteStore",
+            "Store", "Streams", "Views", logging, nioCore, nioPosix,
         ],
     ],
     "Programs": [

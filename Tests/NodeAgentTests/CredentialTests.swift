@@ -83,7 +83,9 @@ import Testing
             let claims: JSON = ["kubernetes.io": ["serviceaccount": ["uid": .string("sa-\(call)")]]]
             let payload: String = Base64.encode(claims.bytes()).filter { $0 != "=" }
             let expiry: JSON = .string(WallTime(seconds: 9_000).rfc3339)
-            return ["status": ["token": .string("h.\(payload).s"), "expirationTimestamp": expiry]]
+            return [
+                "status": ["token": .string("e30.\(payload).AA"), "expirationTimestamp": expiry]
+            ]
         }
         let volume: JSON = ["projected": ["sources": [["serviceAccountToken": ["path": "t"]]]]]
         let pod: Object = PodBuilder.pod("p", more: ["volumes": [volume]])

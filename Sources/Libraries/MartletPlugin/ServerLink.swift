@@ -5,6 +5,7 @@ import DynamicAdmission
 import Glibc
 import HTTP
 import Host
+import KubernetesClient
 package import Logging
 import NIOCore
 import NIOPosix
@@ -22,7 +23,7 @@ package struct ServerLink: Sendable {
 
     package let store: RemoteStore
     package let backends: BackendClient
-    private let socket: LocalConnection
+    private let api: KubernetesClient
 
     package init(socketFolder: String, isOnEtcd: Bool) throws {
         let socketPath: String = try Self.claimSocket(in: socketFolder)
@@ -31,7 +32,11 @@ package struct ServerLink: Sendable {
             endpoints: [GRPCChannel.Endpoint(unixPath: socketPath)], tls: nil, group: group)
         store = RemoteStore(channel: channel, timeoutMilliseconds: 60_000, commitsWhole: !isOnEtcd)
         let socket = LocalConnection(path: socketPath, group: group)
-        self.socket = socket
+        api = KubernetesClient { request, body in
+            try await withTimeout(milliseconds: 30_000) {
+                try await socket.connection().request(request, body: body)
+            }
+        }
         backends = BackendClient(group: group) {
             try await socket.connection().openStream($0.streamTarget).stream
         }
@@ -68,12 +73,7 @@ package struct ServerLink: Sendable {
     package func podMetrics(namespace: String, labelSelector: String) async throws -> JSON {
         let escaped: String = PercentCoding.encode(labelSelector)
         let path: String = "/apis/metrics.k8s.io/v1beta1/namespaces/\(namespace)/pods"
-        let response = try await call("GET", path + "?labelSelector=" + escaped)
-        guard response.status == 200 else {
-            let message: String? = response.body["message"]?.stringValue
-            throw HTTPError(.refused, message ?? "status \(response.status)")
-        }
-        return response.body
+        return try await api.call("GET", path + "?labelSelector=" + escaped)
     }
 
     /// Sends a request to an aggregated API. A response that is not JSON has the body `null`.
@@ -90,9 +90,7 @@ package struct ServerLink: Sendable {
             headers.add("content-type", "application/" + type)
         }
         let request = HTTPClientRequest(method: method, target: target, headers: headers)
-        let response: HTTPClientResponse = try await withTimeout(milliseconds: 30_000) {
-            try await socket.connection().request(request, body: body?.bytes() ?? [])
-        }
+        let response: HTTPClientResponse = try await api.send(request, body?.bytes() ?? [])
         return (response.status, (try? JSON.parse(response.body)) ?? .null)
     }
 }

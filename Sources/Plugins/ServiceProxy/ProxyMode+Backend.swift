@@ -19,7 +19,7 @@ extension ProxyMode {
     public func backend(
         table: String, interface: String, host: HostTopology
     ) async throws(ProxyError) -> any ProxyBackend {
-        try checkHost()
+        do { try await onThread { try checkHost() } } catch { throw ProxyError("\(error)") }
         if self != .iptables { try? await IptablesBackend(table: table, host: host).removeChains() }
         if self != .ipvs, Files.exists(IPVSBackend.listingPath) {
             try? await IPVSBackend(table: table, interface: interface, host: host).removeServers()

@@ -61,7 +61,8 @@ package struct AgentProcess {
         let outlivesAgent: Bool = joined != nil && ServiceRestart.isEnabled
         let runtime: any ContainerRuntime = try await makeRuntime(
             podRange: joined?.identity.podCIDR ?? network.podRange(ofNode: node),
-            network.nodeNetwork(ofNode: node, joined), group, clusterRange: network.clusterRange,
+            try await onThread { [node] in network.nodeNetwork(ofNode: node, joined) }, group,
+            clusterRange: network.clusterRange,
             outlivesAgent: outlivesAgent)
         await (runtime as? CRIRuntime)?.trySandbox()
         var configuration = NodeAgent.Configuration(
@@ -120,7 +121,8 @@ package struct AgentProcess {
         let network: NetworkSettings = try NetworkSettings.read(directory)
         let runtime: any ContainerRuntime = try await makeRuntime(
             podRange: joined?.identity.podCIDR ?? network.podRange(ofNode: node),
-            network.nodeNetwork(ofNode: node, joined), MultiThreadedEventLoopGroup.singleton)
+            try await onThread { [node] in network.nodeNetwork(ofNode: node, joined) },
+            MultiThreadedEventLoopGroup.singleton)
         await runtime.stopEverything(graceMilliseconds: 2_000)
         let own: String = directory.nodePath(node)
         try NodeAgent.dropMounts(

@@ -3,6 +3,7 @@ public import Basics
 public import Documents
 public import Objects
 import Views
+import WebTokens
 
 /// The tokens of projected volumes. Each is bound to its pod and renewed before it expires.
 public final class ServiceAccountTokens: Sendable {
@@ -74,13 +75,7 @@ public final class ServiceAccountTokens: Sendable {
     }
 
     private static func accountUID(in token: String) -> String? {
-        guard let payload: Substring = token.split(separator: ".").dropFirst().first else {
-            return nil
-        }
-        let padding = String(repeating: "=", count: (4 - payload.utf8.count % 4) % 4)
-        let text: String = String(payload).replacing("-", with: "+").replacing("_", with: "/")
-        guard let bytes = try? Base64.decode(text + padding).get() else { return nil }
-        return (try? JSON.parse(bytes))?.path("kubernetes.io", "serviceaccount", "uid")?.stringValue
+        WebToken(token)?.claims.path("kubernetes.io", "serviceaccount", "uid")?.stringValue
     }
 
     func forget(pod uid: String) { tokens.withLock { $0[uid] = nil } }
