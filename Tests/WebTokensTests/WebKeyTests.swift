@@ -24,6 +24,12 @@ struct WebKeyTests {
         )
     }
 
+    @Test func `Every byte of a secret counts`() throws {
+        let (one, other) = (try WebKey(.hs256, secret: [0x82]), try WebKey(.hs256, secret: [0x83]))
+        let token = try #require(WebToken(try one.sign(Bytes("{}".utf8), header: [:])))
+        #expect(one.hasSigned(token) && !other.hasSigned(token))
+    }
+
     @Test func `A published key verifies its own signature, whole, and cannot sign`() throws {
         let key = try #require(WebKey(.es256, published: published))
         func accepts(_ text: String) -> Bool { WebToken(text).map(key.hasSigned) == true }

@@ -29,21 +29,25 @@ package struct WebKey: Sendable {
     /// A key that signs and verifies: a private key in PEM, or the secret of a symmetric algorithm.
     package init(_ algorithm: Algorithm, privateKey text: String) throws {
         switch algorithm {
-        case .hs256, .hs384, .hs512:
-            // jwt-kit asserts that a secret is as long as the hash, and a bootstrap token's is
-            // not. HMAC pads it with zeros anyway, so this changes no signature.
-            let padding: Int = max(0, algorithm.hashBits / 8 - text.utf8.count)
-            let key = HMACKey(from: Bytes(text.utf8) + Bytes(repeating: 0, count: padding))
-            try self.init(algorithm) { await $0.add(hmac: key, digestAlgorithm: algorithm.digest) }
+        case .hs256, .hs384, .hs512: try self.init(algorithm, secret: Bytes(text.utf8))
         case .rs256, .rs384, .rs512, .ps256, .ps384, .ps512:
             try self.init(algorithm, rsa: try Insecure.RSA.PrivateKey(pem: text))
         case .es256: try self.init(algorithm, ecdsa: try ES256PrivateKey(pem: text))
         case .es384: try self.init(algorithm, ecdsa: try ES384PrivateKey(pem: text))
         case .es512: try self.init(algorithm, ecdsa: try ES512PrivateKey(pem: text))
         case .edDSA:
-            let key = try EdDSA.PrivateKey(pem: text)
+            let key = try EdDSA.PrivateKey(pem: Self.trimmed(text))
             try self.init(algorithm) { await $0.add(eddsa: key) }
         }
+    }
+
+    /// A key of a symmetric algorithm, from a secret of any bytes.
+    package init(_ algorithm: Algorithm, secret: Bytes) throws {
+        // jwt-kit asserts that a secret is as long as the hash, and a bootstrap token's is not.
+        // HMAC pads it with zeros anyway, so this changes no signature.
+        let padding: Int = max(0, algorithm.hashBits / 8 - secret.count)
+        let key = HMACKey(from: secret + Bytes(repeating: 0, count: padding))
+        try self.init(algorithm) { await $0.add(hmac: key, digestAlgorithm: algorithm.digest) }
     }
 
     /// A key that verifies: a public key in PEM, or the secret of a symmetric algorithm.
@@ -56,7 +60,7 @@ package struct WebKey: Sendable {
         case .es384: try self.init(algorithm, ecdsa: try ES384PublicKey(pem: text))
         case .es512: try self.init(algorithm, ecdsa: try ES512PublicKey(pem: text))
         case .edDSA:
-            let key = try EdDSA.PublicKey(pem: text)
+            let key = try EdDSA.PublicKey(pem: Self.trimmed(text))
             try self.init(algorithm) { await $0.add(eddsa: key) }
         }
     }
@@ -85,6 +89,13 @@ package struct WebKey: Sendable {
         }
         guard let key else { return nil }
         self = key
+    }
+
+    /// Without the spaces around each line, which earlier releases allowed in an Ed25519 key.
+    private static func trimmed(_ pem: String) -> String {
+        pem.split(whereSeparator: \.isNewline)
+            .map { $0.split(whereSeparator: \.isWhitespace).joined(separator: " ") }
+            .joined(separator: "\n")
     }
 
     private init(_ algorithm: Algorithm, rsa key: some RSAKey) throws {

@@ -22,8 +22,10 @@ public struct JWTMint: TokenMint {
     private let lifeSeconds: UInt64
 
     /// - Parameter method: The name of a signing method, such as `ES256`.
+    /// - Parameter binarySecret: Takes the place of a symmetric method's secret that is not text.
     public init(
-        method: String, privatePEM: String?, publicPEM: String?, lifeSeconds: UInt64 = lifeSeconds
+        method: String, privatePEM: String?, publicPEM: String?, binarySecret: Bytes? = nil,
+        lifeSeconds: UInt64 = lifeSeconds
     ) throws(Failure) {
         guard let algorithm = WebKey.Algorithm(rawValue: method) else {
             let all = WebKey.Algorithm.allCases.map(\.rawValue).joined(separator: ", ")
@@ -38,7 +40,10 @@ public struct JWTMint: TokenMint {
         do {
             // Of a shared secret, either copy is enough.
             own = try (algorithm.isSymmetric ? privatePEM ?? publicPEM : privatePEM).map {
-                try WebKey(algorithm, privateKey: $0)
+                guard algorithm.isSymmetric, let binarySecret else {
+                    return try WebKey(algorithm, privateKey: $0)
+                }
+                return try WebKey(algorithm, secret: binarySecret)
             }
             other = try (algorithm.isSymmetric ? nil : publicPEM).map {
                 try WebKey(algorithm, publicKey: try Self.publicKey(in: $0))

@@ -113,11 +113,17 @@ struct EtcdMember {
         switch options.tokens {
         case .simple(let lifeSeconds): return TokenTable(lifeSeconds: lifeSeconds)
         case .jwt(let jwt):
+            // `text` reports a file that cannot be read.
+            let bytes: Bytes? = (jwt.privateKeyFile ?? jwt.publicKeyFile).flatMap {
+                try? Files.load($0)
+            }
+            let isText: Bool = String(validating: bytes ?? [], as: UTF8.self) != nil
             do throws(JWTMint.Failure) {
                 return TokenTable(
                     try JWTMint(
                         method: jwt.method, privatePEM: try text(jwt.privateKeyFile),
-                        publicPEM: try text(jwt.publicKeyFile), lifeSeconds: jwt.lifeSeconds))
+                        publicPEM: try text(jwt.publicKeyFile), binarySecret: isText ? nil : bytes,
+                        lifeSeconds: jwt.lifeSeconds))
             } catch {
                 throw CommandError("\(flags.source("auth-token")): \(error)")
             }

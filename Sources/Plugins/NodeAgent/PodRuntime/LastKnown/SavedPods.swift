@@ -41,6 +41,10 @@ package final class SavedPods: Sendable {
                     ? try folder.list(name).flatMap { SavedPod($0) } : nil
                 var object = Object(kind: .pod, json: saved?.json ?? [:])
                 guard let saved, name == Self.podPrefix + object.uid else {
+                    if name.hasPrefix(Self.podPrefix), !name.hasSuffix(".new") {
+                        log?.warning(
+                            "\(directory)/\(name) is damaged; its pod starts only with a server")
+                    }
                     others.insert(name)
                     continue
                 }
