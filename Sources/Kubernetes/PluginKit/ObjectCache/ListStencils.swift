@@ -6,8 +6,9 @@ public import Objects
 public struct ListStencils: Sendable {
     /// Making a stencil costs about as much as transcoding this many objects.
     private static let usesMin: Int = 4
-    private static let templatesMax: Int = 256
     private static let patchesMax: Int = 8
+    /// Beyond this, the list forgets its stencils and starts again.
+    private static let bytesMax: Int = 4 << 20
 
     private struct Entry: Sendable {
         /// Keeps its address from being used again.
@@ -17,18 +18,21 @@ public struct ListStencils: Sendable {
         /// By the parts of the template's text that they replace, the newest first.
         var patches: [(replaced: [Range<Int>], patch: ProtobufPatch?)] = []
 
-        mutating func patch(replacing parts: [Range<Int>], _ list: borrowing ProtobufEncoder)
-            -> ProtobufPatch?
-        {
+        /// Adds to `bytes` an estimate of the memory that it takes.
+        mutating func patch(
+            replacing parts: [Range<Int>], _ list: borrowing ProtobufEncoder, bytes: inout Int
+        ) -> ProtobufPatch? {
             for index in patches.indices where patches[index].replaced == parts {
                 return patches[index].patch
             }
             uses += 1
+            if uses == 1 { bytes += 128 }
             let splice: Int = StoredValue.splicePoint(inHeader: template.text)
             if uses == usesMin, template.text[splice] == UInt8(ascii: "\""),
                 let stored = try? StoredValue(template.text)
             {
                 stencil = list.stencil(itemText: stored.wireBytes(revision: 0))
+                bytes += template.text.count + 96 * template.valueCount
             }
             guard let stencil else { return nil }
             // The stencil's text has no header, and `"resourceVersion":"0",` at the splice point.
@@ -39,15 +43,18 @@ public struct ListStencils: Sendable {
             let values: [Range<Int>] = parts.map { place($0.lowerBound)..<place($0.upperBound) }
             let patch: ProtobufPatch? = stencil.patch(replacing: values + [version..<version + 3])
             if patches.count == patchesMax { patches.removeLast() }
+            bytes += 128 * values.count
             patches.insert((parts, patch), at: 0)
             return patch
         }
     }
 
     private var entries: [ObjectIdentifier: Entry] = [:]
+    private var bytes: Int = 0
     /// Of the current object; kept for their memory.
     private var replaced: [Range<Int>] = []
     private var places: [Range<Int>] = []
+    private var texts: Bytes = []
 
     public init() {}
 
@@ -57,52 +64,42 @@ public struct ListStencils: Sendable {
         _ object: CachedObject, of list: borrowing ProtobufEncoder, to out: inout Bytes
     ) -> Bool {
         guard let body: ObjectBody = object.body, let template: Template = body.template,
-            let texts: Bytes = gather(body, template, revision: object.revision)
+            gather(body, template, revision: object.revision)
         else { return false }
         let key = ObjectIdentifier(template)
-        if entries.count >= Self.templatesMax, entries[key] == nil { entries = [:] }
+        if bytes > Self.bytesMax { (entries, bytes) = ([:], 0) }
         let patch: ProtobufPatch? = entries[key, default: Entry(template: template)]
-            .patch(replacing: replaced, list)
+            .patch(replacing: replaced, list, bytes: &bytes)
         return patch?.append(texts, at: places, to: &out) ?? false
     }
 
-    /// Returns the values in which the object differs, with its resource version last. Nil if its
-    /// splice point is not that of the template.
-    private mutating func gather(_ body: ObjectBody, _ template: Template, revision: Int64)
-        -> Bytes?
+    /// Collects the values in which the object differs, with its resource version last. Returns
+    /// false if its splice point is not that of the template.
+    private mutating func gather(_ body: ObjectBody, _ template: Template, revision: Int64) -> Bool
     {
         let (text, delta): (Bytes, Bytes) = (template.text, body.bytes)
         let splice: Int = StoredValue.splicePoint(inHeader: text)
-        var moved: Int = splice
+        var (count, moved): (Int, Int) = (0, splice)
         replaced.removeAll(keepingCapacity: true)
         places.removeAll(keepingCapacity: true)
         // In the object, at least one byte follows each edited value.
-        let texts: Bytes = unsafe Array(unsafeUninitializedCapacity: body.size + 24) { out, count in
-            func put(_ bytes: Bytes, _ range: Range<Int>) {
-                precondition(count + range.count < out.count, "the edits exceed their object")
-                unsafe bytes.withUnsafeBufferPointer {
-                    _ = unsafe UnsafeMutableBufferPointer(rebasing: out[count...])
-                        .initialize(fromContentsOf: UnsafeBufferPointer(rebasing: $0[range]))
-                }
-                count += range.count
-            }
-            func endValue(from start: Int) {
-                places.append(start..<count)
-                unsafe out[count] = UInt8(ascii: ",")
-                count += 1
-            }
-            template.forEachEdit(of: delta) { old, kept, new in
-                let start: Int = count
-                put(text, kept)
-                put(delta, new)
-                if old.upperBound < splice { moved += count - start - old.count }
-                replaced.append(old)
-                endValue(from: start)
-            }
-            let (start, version): (Int, Bytes) = (count, Bytes("\"\(revision)\"".utf8))
-            put(version, version.indices)
-            endValue(from: start)
+        if texts.count < body.size + 24 { texts = Bytes(repeating: 0, count: body.size + 24) }
+        template.forEachEdit(of: delta) { old, kept, new in
+            let start: Int = count
+            texts.overwrite(at: &count, with: text, kept)
+            texts.overwrite(at: &count, with: delta, new)
+            if old.upperBound < splice { moved += count - start - old.count }
+            replaced.append(old)
+            places.append(start..<count)
+            texts[count] = UInt8(ascii: ",")
+            count += 1
         }
-        return moved == StoredValue.splicePoint(inHeader: delta) ? texts : nil
+        let start: Int = count
+        for byte in "\"\(revision)\",".utf8 {
+            texts[count] = byte
+            count += 1
+        }
+        places.append(start..<count - 1)
+        return moved == StoredValue.splicePoint(inHeader: delta)
     }
 }

@@ -31,6 +31,9 @@ final class Template: Sendable {
     let text: Bytes
     private let nodes: [Node]
 
+    /// The number of JSON values in the text, at any depth.
+    var valueCount: Int { nodes.count }
+
     /// Nil unless the value is compact JSON of a suitable size and depth.
     init?(_ base: ObjectBody) {
         let text: Bytes = base.value
