@@ -34,7 +34,6 @@ final class HTTP2Connection: ChannelInboundHandler, @unchecked Sendable {
     let authority: String
     let scheme: String
     private let log: Logger
-    private let isMostlyIdle: Bool
 
     private(set) var session: HTTP2Session?
     private var context: ChannelHandlerContext?
@@ -74,9 +73,8 @@ final class HTTP2Connection: ChannelInboundHandler, @unchecked Sendable {
     /// A server, if `service` is given.
     init(
         mailbox: LoopMailbox, limits: HTTPLimits, service: Service?, authority: String = "",
-        scheme: String = "http", isMostlyIdle: Bool = false, log: Logger = .silent
+        scheme: String = "http", log: Logger = .silent
     ) {
-        self.isMostlyIdle = isMostlyIdle
         self.mailbox = mailbox
         eventLoop = mailbox.eventLoop
         self.limits = limits
@@ -94,8 +92,7 @@ final class HTTP2Connection: ChannelInboundHandler, @unchecked Sendable {
     func handlerAdded(context: ChannelHandlerContext) {
         self.context = context
         session = HTTP2Session(
-            role: service == nil ? .client : .server, limits: limits, isMostlyIdle: isMostlyIdle,
-            delegate: self)
+            role: service == nil ? .client : .server, limits: limits, delegate: self)
         if service == nil { checkLiveness() } else { awaitPreface() }
         if context.channel.isActive { scheduleFlush() }
     }
@@ -153,11 +150,6 @@ final class HTTP2Connection: ChannelInboundHandler, @unchecked Sendable {
     func channelReadComplete(context: ChannelHandlerContext) {
         flush()
         context.fireChannelReadComplete()
-    }
-
-    func userInboundEventTriggered(context: ChannelHandlerContext, event: Any) {
-        if event is IdleBuffers.Released { session?.releaseIdleBuffer() }
-        context.fireUserInboundEventTriggered(event)
     }
 
     func channelWritabilityChanged(context: ChannelHandlerContext) {

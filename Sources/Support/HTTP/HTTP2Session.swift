@@ -50,15 +50,8 @@ protocol HTTP2SessionDelegate: AnyObject {
     private var isDestroyed = false
     /// What is being received, and where its bytes are.
     private var input: (buffer: ByteBuffer, bytes: UnsafeRawBufferPointer)?
-    /// Of a server whose connection is mostly idle.
-    private let frameBuffer: HTTP2FrameBuffer?
-    /// The last frame has been taken, and no other is prepared.
-    private var isDrained: Bool = false
 
-    init(
-        role: Role, limits: HTTPLimits, isMostlyIdle: Bool, delegate: any HTTP2SessionDelegate
-    ) {
-        frameBuffer = isMostlyIdle && role == .server ? HTTP2FrameBuffer() : nil
+    init(role: Role, limits: HTTPLimits, delegate: any HTTP2SessionDelegate) {
         unsafe self.delegate = delegate
         fields = HTTP2FieldBlock()
         var options: OpaquePointer?
@@ -76,10 +69,6 @@ protocol HTTP2SessionDelegate: AnyObject {
         unsafe setHTTP2Callbacks(callbacks)
         let user = unsafe Unmanaged.passUnretained(self).toOpaque()
         switch role {
-        case .server where frameBuffer != nil:
-            unsafe frameBuffer?.withAllocator {
-                unsafe nghttp2_session_server_new3(&session, callbacks, user, options, $0)
-            }
         case .server:
             unsafe nghttp2_session_server_new2(&session, callbacks, user, options)
         case .client:
@@ -153,7 +142,6 @@ protocol HTTP2SessionDelegate: AnyObject {
         while !isDestroyed, out.readableBytes < bytesMax {
             var start: UnsafePointer<UInt8>?
             let count = unsafe nghttp2_session_mem_send(session, &start)
-            isDrained = count == 0
             if count <= 0 { return false }
             if count > Self.frameBytes / 2, count > out.writableBytes {
                 out.reserveCapacity(min(expectedBytes, bytesMax + Self.frameBytes))
@@ -161,11 +149,6 @@ protocol HTTP2SessionDelegate: AnyObject {
             unsafe out.writeBytes(UnsafeBufferPointer(start: start, count: count))
         }
         return !isDestroyed
-    }
-
-    /// Gives the pages of the buffer for outgoing frames back, unless a frame is under way.
-    func releaseIdleBuffer() {
-        if isDrained, depth == 0 { frameBuffer?.discard() }
     }
 
     private func leave() {

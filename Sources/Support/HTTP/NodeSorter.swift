@@ -68,11 +68,9 @@ final class NodeSorter: ChannelInboundHandler, RemovableChannelHandler {
             .channelOption(.writeBufferWaterMark, value: .init(low: 64 * 1024, high: 256 * 1024))
             .channelInitializer { [server, tls] channel in
                 channel.eventLoop.makeCompletedFuture {
-                    let secure = NIOSSLServerHandler(context: tls())
-                    var handlers: [any ChannelHandler] = [Replay(hello)]
-                    handlers += isTunnel ? [secure] : IdleBuffers.around(secure)
-                    handlers.append(ProtocolSelector(server, isTLS: true, isFromNode: true))
-                    try channel.pipeline.syncOperations.addHandlers(handlers)
+                    try channel.pipeline.syncOperations.addHandlers(
+                        Replay(hello), NIOSSLServerHandler(context: tls()),
+                        ProtocolSelector(server, isTLS: true, isFromNode: true))
                 }
             }
         if !isTunnel {

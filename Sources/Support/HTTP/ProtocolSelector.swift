@@ -103,7 +103,8 @@ final class ProtocolSelector: ChannelInboundHandler, RemovableChannelHandler {
                 if isFromNode { limits.writeBytesMax = NodeSorter.bufferBytes }
                 let connection = HTTP2Connection(
                     mailbox: server.mailbox(of: context.eventLoop), limits: limits,
-                    service: service, isMostlyIdle: isFromNode, log: log)
+                    service: service,
+                    log: log)
                 try pipeline.addHandler(connection)
                 server.add(.http2(connection), context.channel)
             case .http1:
