@@ -19,6 +19,14 @@ import Testing
         #expect(throws: CommandError.self) { try HostProgram.runBlocking("/tmp", []) }
     }
 
+    @Test func `Bytes of the environment that are not UTF-8 reach the program`() async {
+        await #expect(processExitsWith: .success) {
+            setenv("LATIN1", [0x63, -0x17, 0] as [CChar], 1)
+            let result = try HostProgram.runBlocking("printenv", ["LATIN1"])
+            #expect(result.output == [0x63, 0xe9, 0x0a])
+        }
+    }
+
     @Test func `A signal is a status, and a failure has the last words`() throws {
         #expect(try HostProgram.runBlocking("sh", ["-c", "kill -TERM $$"]).status == 128 + SIGTERM)
         let script = "echo 'sh: one' >&2; echo noise >&2; echo two >&2; exit 1"

@@ -121,7 +121,7 @@ import WireMessages
         let (arrived, isObsolete) = (Watched(0), Watched(false))
         let pipe = Watched(false)
         let holder = Task {
-            try await onOwnThread {
+            try await onThread {
                 gate.withLock { _ in
                     pipe.update { $0 = true }
                     _ = try? blockOn { await arrived.wait { $0 == 101 } }
@@ -134,7 +134,7 @@ import WireMessages
                 group.addTask {
                     let error = await #expect(throws: RuntimeError.self) {
                         try await abandonable(when: isObsolete) {
-                            try await onOwnThread {
+                            try await onThread {
                                 arrived.update { $0 += 1 }
                                 gate.withLock { _ in }
                             }

@@ -1,12 +1,19 @@
 import Basics
 import Dispatch
 
-/// Runs blocking work on a thread of its own, so that it holds up no task.
+/// Runs blocking work on a thread of its own, so that it holds up no task, even if it hangs.
+///
+/// Cancelling the task does not end the wait. Throws if no thread can be started.
 package func onThread<Value: Sendable>(
     _ body: @escaping @Sendable () throws -> Value
 ) async throws -> Value {
     try await withCheckedThrowingContinuation { continuation in
-        startThread("files") { continuation.resume(with: Result(catching: body)) }
+        let code: Int32 = tryStartingThread("files") {
+            continuation.resume(with: Result(catching: body))
+        }
+        if code != 0 {
+            continuation.resume(throwing: CommandError("cannot start a thread: \(errnoText(code))"))
+        }
     }
 }
 

@@ -45,9 +45,27 @@ final class ProgramRun: TaskExecutor {
         }
         name = program
         configuration = Configuration(
-            executable: .path(FilePath(path)), arguments: Arguments(arguments))
+            executable: .path(FilePath(path)), arguments: Arguments(arguments),
+            environment: Self.environment())
         self.streams = copies.map(FileDescriptor.init(rawValue:))
         self.deadline = deadline
+    }
+
+    /// This process's environment. The library would replace bytes that are not UTF-8.
+    private static func environment() -> Environment {
+        var entries: [Bytes] = []
+        while let entry = unsafe environ[entries.count] {
+            entries.append(unsafe Bytes(UnsafeRawBufferPointer(start: entry, count: strlen(entry))))
+        }
+        guard entries.contains(where: { String(validating: $0, as: UTF8.self) == nil }) else {
+            return .inherit
+        }
+        // Given as bytes, an entry without a value or with a digit in front is refused.
+        let digits: ClosedRange<UInt8> = UInt8(ascii: "0")...UInt8(ascii: "9")
+        let named: [Bytes] = entries.filter {
+            $0.contains(UInt8(ascii: "=")) && !digits.contains($0[0])
+        }
+        return .custom(named.map { $0 + [0] })
     }
 
     func enqueue(_ job: consuming ExecutorJob) {

@@ -3,6 +3,12 @@ import Glibc
 
 /// Runs `body` on a detached thread with this name.
 package func startThread(_ name: String, _ body: @escaping @Sendable () -> Void) {
+    let code: Int32 = tryStartingThread(name, body)
+    precondition(code == 0, "pthread_create: \(code)")
+}
+
+/// As `startThread`. Returns 0, or the error number if no thread can be started.
+func tryStartingThread(_ name: String, _ body: @escaping @Sendable () -> Void) -> Int32 {
     final class Box: Sendable {
         let name: String
         let body: @Sendable () -> Void
@@ -22,8 +28,12 @@ package func startThread(_ name: String, _ body: @escaping @Sendable () -> Void)
             box.body()
             return nil
         }, box)
-    precondition(result == 0, "pthread_create: \(result)")
+    guard result == 0 else {
+        unsafe Unmanaged<Box>.fromOpaque(box).release()
+        return result
+    }
     pthread_detach(thread)
+    return 0
 }
 
 /// The signals that end a process, as calls on a thread of their own.

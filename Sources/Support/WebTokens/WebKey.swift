@@ -23,6 +23,10 @@ package struct WebKey: Sendable {
         }
     }
 
+    private struct NotEd25519: Error, CustomStringConvertible {
+        var description: String { "not an Ed25519 key in PEM" }
+    }
+
     package let algorithm: Algorithm
     private let operations: any JWTAlgorithm
 
@@ -36,7 +40,9 @@ package struct WebKey: Sendable {
         case .es384: try self.init(algorithm, ecdsa: try ES384PrivateKey(pem: text))
         case .es512: try self.init(algorithm, ecdsa: try ES512PrivateKey(pem: text))
         case .edDSA:
-            let key = try EdDSA.PrivateKey(pem: Self.trimmed(text))
+            guard let key = try? EdDSA.PrivateKey(pem: Self.trimmed(text)) else {
+                throw NotEd25519()
+            }
             try self.init(algorithm) { await $0.add(eddsa: key) }
         }
     }
@@ -60,7 +66,9 @@ package struct WebKey: Sendable {
         case .es384: try self.init(algorithm, ecdsa: try ES384PublicKey(pem: text))
         case .es512: try self.init(algorithm, ecdsa: try ES512PublicKey(pem: text))
         case .edDSA:
-            let key = try EdDSA.PublicKey(pem: Self.trimmed(text))
+            guard let key = try? EdDSA.PublicKey(pem: Self.trimmed(text)) else {
+                throw NotEd25519()
+            }
             try self.init(algorithm) { await $0.add(eddsa: key) }
         }
     }

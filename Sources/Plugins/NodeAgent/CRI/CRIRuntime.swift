@@ -161,7 +161,7 @@ public final class CRIRuntime: ContainerRuntime {
             let archive: String = try await host.blocking { try BuiltInImages.build(in: folder) }
             _ = try await images.importArchive(archive)
         } catch { failure = error }
-        try await onOwnThread { Files.remove(folder) }
+        try await onThread { Files.remove(folder) }
         if let failure { throw failure }
     }
 
@@ -228,7 +228,7 @@ public final class CRIRuntime: ContainerRuntime {
         client.close()
         await daemon?.stop()
         if state.value.hasStoppedEverything {
-            try? await onOwnThread { [daemon, mapping] in
+            try? await onThread { [daemon, mapping] in
                 daemon?.removeState()
                 mapping.cgroups.removeAll()
             }

@@ -57,8 +57,7 @@ extension ExternalVolumes {
     /// Keeps the usage of a mount current, until the task is cancelled.
     func measure(_ path: String) async {
         let target: String = local(path)
-        while let usage = try? await onOwnThread({ FileSystemUsage(at: target) }), !Task.isCancelled
-        {
+        while let usage = try? await onThread({ FileSystemUsage(at: target) }), !Task.isCancelled {
             usages.withLock { $0[target] = usage }
             guard (try? await Task.sleep(for: .seconds(60))) != nil else { return }
         }

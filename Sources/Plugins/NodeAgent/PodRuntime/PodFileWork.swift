@@ -1,5 +1,6 @@
 import AgentCore
 import Basics
+import Host
 
 /// Runs the file work for pods that may be slow or never end: a walk through a huge volume, or a
 /// call into a file server that is gone.
@@ -105,7 +106,7 @@ package final class PodFileWork: Sendable {
         Task {
             let result: Result<any Sendable, any Error>
             do {
-                let value: Value = try await onOwnThread { try body(isStopped) }
+                let value: Value = try await onThread { try body(isStopped) }
                 result = .success(value)
             } catch {
                 result = .failure(error)

@@ -247,7 +247,7 @@ public final class NodeAgent: Sendable {
     public func leaveCluster() async {
         post(.stopping)
         do {
-            try await onOwnThread { [lastKnown] in try lastKnown.erase() }
+            try await onThread { [lastKnown] in try lastKnown.erase() }
         } catch {
             configuration.log.warning("cannot forget the saved pods: \(error)")
         }

@@ -87,7 +87,7 @@ extension NodeAgent {
     }
 
     private func currentTokens(of pod: Object) async throws(RuntimeError) -> [JSON: String] {
-        if let saved: [JSON: String] = lastKnown.tokens(of: pod.uid) { return saved }
+        if let saved: [JSON: String] = await lastKnown.tokens(of: pod.uid) { return saved }
         if tokens.holdsAny(for: pod.uid) {
             let key: Bytes = ResourceKind.serviceAccount.key(
                 namespace: pod.namespace, name: ServiceAccountTokens.account(of: pod))

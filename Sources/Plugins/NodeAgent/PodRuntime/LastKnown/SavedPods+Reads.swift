@@ -27,7 +27,7 @@ extension SavedPods {
         }
         if answer.value == nil {
             isServerAway.withLock { if answer.value == nil { $0 = true } }
-            if let values = recall(name, for: uid) { return values }
+            if let values = await recall(name, for: uid) { return values }
             await answer.wait { $0 != nil }
         }
         switch answer.value ?? .failure(StoreError(.cancelled, "the agent is stopping")) {
@@ -35,7 +35,8 @@ extension SavedPods {
             remember(response.keyValues, as: name, for: uid)
             return response.keyValues
         case .failure(let error):
-            guard PodRoster.mayRecall(after: error), let values = recall(name, for: uid) else {
+            guard PodRoster.mayRecall(after: error), let values = await recall(name, for: uid)
+            else {
                 throw error
             }
             return values
@@ -50,8 +51,9 @@ extension SavedPods {
     }
 
     /// The tokens that were saved last, expired or not. Nil unless the server is away.
-    package func tokens(of uid: String) -> [JSON: String]? {
-        guard isServerAway.withLock({ $0 }), let values = recall("tokens-" + uid, for: uid) else {
+    package func tokens(of uid: String) async -> [JSON: String]? {
+        guard isServerAway.withLock({ $0 }), let values = await recall("tokens-" + uid, for: uid)
+        else {
             return nil
         }
         var tokens: [JSON: String] = [:]

@@ -1,6 +1,7 @@
 import AgentCore
 package import Basics
 import Documents
+import Glibc
 import Host
 import HostState
 import Kinds
@@ -20,6 +21,7 @@ package final class SavedPods: Sendable {
     private static let podPrefix: String = "pod-"
 
     private let folder: LastKnownFolder
+    private let log: Logger?
     /// By uid; nil after `erase`. The folder is changed under this lock, and so in the same order.
     private let tracked: Locked<[String: Pod]?>
     /// Whether the last attempt to reach a server failed.
@@ -55,6 +57,7 @@ package final class SavedPods: Sendable {
             }
         }
         self.folder = folder
+        self.log = log
         tracked = Locked(pods)
         if let failure {
             log?.warning("cannot read all of the saved pods: \(failure)")
@@ -117,16 +120,34 @@ package final class SavedPods: Sendable {
         }
     }
 
-    /// What was last remembered under the name, which the pod then needs too. Reads one file.
-    func recall(_ name: String, for uid: String) -> [KeyValue]? {
-        guard let values: [KeyValue] = try? folder.list(name) else { return nil }
-        remember(values, as: name, for: uid)
+    /// What was last remembered under the name, which the pod then needs too. Nil leaves the caller to
+    /// wait for a server, so a file that cannot be read is logged.
+    func recall(_ name: String, for uid: String) async -> [KeyValue]? {
+        let saved: [KeyValue]?
+        do {
+            saved = try await onThread { [folder] in try folder.list(name) }
+        } catch {
+            if (error as? FileError)?.code != ENOENT {
+                log?.warning("cannot read what was saved for pod \(uid): \(error)")
+            }
+            return nil
+        }
+        guard let values: [KeyValue] = saved else { return nil }
+        // During the read, a server may have given newer values, or the file's last pod has gone.
+        tracked.withLock { pods in
+            guard pods?[uid]?.needs.insert(name).inserted == true else { return }
+            let isShared: Bool =
+                pods?.contains { $0.key != uid && $0.value.needs.contains(name) } == true
+            if !isShared { folder.replace(name, with: values) }
+            write(pods?[uid])
+        }
         return values
     }
 
     /// Returns after a cancellation, with the last changes on the disk.
     package func flushWhenCancelled() async {
         while (try? await Task.sleep(for: .seconds(3_600))) != nil {}
+        // The folder logs a failure.
         try? await onThread { try self.flush() }
     }
 
