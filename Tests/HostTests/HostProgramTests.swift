@@ -21,7 +21,7 @@ import Testing
 
     @Test func `Bytes of the environment that are not UTF-8 reach the program`() async {
         await #expect(processExitsWith: .success) {
-            setenv("LATIN1", [0x63, -0x17, 0] as [CChar], 1)
+            unsafe setenv("LATIN1", [0x63, -0x17, 0] as [CChar], 1)
             let result = try HostProgram.runBlocking("printenv", ["LATIN1"])
             #expect(result.output == [0x63, 0xe9, 0x0a])
         }

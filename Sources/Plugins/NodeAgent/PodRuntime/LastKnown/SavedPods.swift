@@ -120,8 +120,8 @@ package final class SavedPods: Sendable {
         }
     }
 
-    /// What was last remembered under the name, which the pod then needs too. Nil leaves the caller to
-    /// wait for a server, so a file that cannot be read is logged.
+    /// What was last remembered under the name, which the pod then needs too. Nil leaves the caller
+    /// to wait for a server, so a file that cannot be read is logged.
     func recall(_ name: String, for uid: String) async -> [KeyValue]? {
         let saved: [KeyValue]?
         do {
