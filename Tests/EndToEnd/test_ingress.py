@@ -1,6 +1,7 @@
 """The ingress controller, between real clients and backends that the test controls."""
 
 import base64
+import collections
 import contextlib
 import http.client
 import http.server
@@ -14,6 +15,7 @@ import ssl
 import sys
 import threading
 import unittest
+import uuid
 from concurrent.futures import ThreadPoolExecutor
 
 from cluster import run, wait_for
@@ -41,7 +43,7 @@ class Handler(http.server.BaseHTTPRequestHandler):
         if self.path == "/manual":
             self.close_connection = True
             done = threading.Event()
-            self.server.manual.put((self, done))
+            self.server.manual[self.headers["X-Request"]].put((self, done))
             done.wait(120)
             return
         body = self.rfile.read(int(self.headers.get("Content-Length", 0)))
@@ -75,7 +77,7 @@ class Backend(http.server.ThreadingHTTPServer):
     def __init__(self):
         super().__init__((BACKEND_ADDRESS, 0), Handler)
         self.port = self.socket.getsockname()[1]
-        self.manual, self.connections = queue.Queue(), []
+        self.manual, self.connections = collections.defaultdict(queue.Queue), []
         threading.Thread(target=self.serve_forever, args=[0.02], daemon=True).start()
 
     def server_bind(self):
@@ -137,8 +139,12 @@ class IngressTests(unittest.TestCase):
 
     def manual(self, headers="", host="web.test", version="1.1"):
         """Sends a request, and returns both ends with the backend's handler."""
-        ends = self.send(f"GET /manual HTTP/{version}\r\nHost: {host}\r\n{headers}\r\n".encode())
-        handler, done = self.backend.manual.get(timeout=30)
+        # The proxy may repeat an earlier request that got no answer, so each has its own queue.
+        name = str(uuid.uuid4())
+        arrivals = self.backend.manual[name]
+        ends = self.send(f"GET /manual HTTP/{version}\r\nHost: {host}\r\nX-Request: {name}\r\n"
+                         f"{headers}\r\n".encode())
+        handler, done = arrivals.get(timeout=30)
         self.addCleanup(done.set)
         return *ends, handler
 
