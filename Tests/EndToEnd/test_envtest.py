@@ -283,8 +283,11 @@ class SimulatedCluster(unittest.TestCase):
         admin = Client(cluster, admin=True)
         nodes = admin.ask("GET", NODES)[1]["items"]
         self.assertEqual(len({node["spec"]["podCIDR"] for node in nodes}), 260)
+        folder = pathlib.Path(cluster.directory)
+        self.assertEqual(list(folder.glob("**/plugins*/pid")), [])
         admin.create(DEFINITIONS, DEFINITION)
         admin.until(WIDGETS, 200)
+        self.assertEqual(len(list(folder.glob("**/plugins*/pid"))), 1)
 
     def test_many_agents_are_refused(self):
         with tempfile.TemporaryDirectory() as folder:

@@ -6,8 +6,10 @@ import EtcdAPI
 import Glibc
 import HTTP
 import Host
+import Kinds
 import Logging
 import NIOCore
+import Objects
 import Reconciling
 import Settings
 import Store
@@ -72,12 +74,30 @@ struct PluginSupervisor: Sendable {
     private func waitForTurn(_ plugins: [String]) async -> Bool {
         let seats = LeaderSeats(store: store, plugins: plugins)
         do {
+            if plugins == [DefinitionService.plugin] { try await waitForDefinition() }
             try await seats.waitForVacancy()
             try await Task.sleep(for: .milliseconds(200 * min(replica - 1, 5)))
             return try await seats.hasVacancy()
         } catch {
             try? await Task.sleep(for: .milliseconds(200))
             return false
+        }
+    }
+
+    /// A child is sent every write of the cluster, so none starts only to wait for definitions.
+    private func waitForDefinition() async throws {
+        let definitions: KeyRange = ResourceKind.customResourceDefinition.prefix()
+        var request = RangeRequest(definitions, limit: 1)
+        request.keysOnly = true
+        let found: RangeResponse = try await store.range(request)
+        guard found.keyValues.isEmpty else { return }
+        let watch: any WatchStream = store.watch(
+            WatchRequest(definitions, startRevision: found.revision + 1))
+        defer { watch.cancel() }
+        try await withTaskCancellationHandler {
+            while try await watch.next().events.isEmpty {}
+        } onCancel: {
+            watch.cancel()
         }
     }
 
