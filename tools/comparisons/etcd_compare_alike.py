@@ -125,7 +125,8 @@ def alike(cluster, text):
     text = re.sub(r"(?s)\ngoroutine \d+ \[running\]:.*", "\n<stack>\n", text)
     for name, value in cluster.values.items():
         if value.isdigit() and len(value) < 8:
-            text = re.sub(rf"\b{value}\b", f"<{name}>", text)
+            # Not a part of a duration or an address.
+            text = re.sub(rf"(?<![\w.]){value}(?!\w|\.\d)", f"<{name}>", text)
         else:
             text = text.replace(value, f"<{name}>").replace(str(int(value, 16)), f"<{name}>")
     for index, (endpoint, peer) in enumerate(zip(cluster.endpoints, cluster.peers)):
