@@ -33,7 +33,8 @@ class Containerd(SharedPodTests, unittest.TestCase):
         cls.cluster.directory += " of a long name" * 8
         cls.node = pathlib.Path(cls.cluster.directory) / "node-1"
         cls.addClassCleanup(cls.cluster.close)
-        cls.cluster.up()
+        # Under tools/in-vm, two containerds take more than a minute to start.
+        cls.cluster.up(seconds=300)
 
     def image(self, *arguments, check=True):
         return run([MARTLET, "image", *arguments, "--data-dir", self.cluster.directory],
