@@ -12,6 +12,7 @@ import json
 import os
 import pathlib
 import re
+import signal
 import subprocess
 import sys
 import tempfile
@@ -85,6 +86,9 @@ def shorten(text):
 
 
 def work(module, report, part):
+    # Under nohup, clusters would inherit that the signal is ignored; a handler is not inherited.
+    if signal.getsignal(signal.SIGHUP) == signal.SIG_IGN:
+        signal.signal(signal.SIGHUP, lambda *_: None)
     runner = unittest.TextTestRunner(verbosity=2, resultclass=CountingResult)
     result = runner.run(load(module, part))
     failures = [f"FAILED {test}\n{shorten(trace)}"
