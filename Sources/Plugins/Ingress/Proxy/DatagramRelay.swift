@@ -88,6 +88,7 @@ final class DatagramRelay: ChannelInboundHandler, Supervised {
     }
 
     private func open(for client: SocketAddress) -> DatagramFlow? {
+        worker.refreshRoutes()
         guard let id = rule?.drawBackend(), let backend = worker.routes.gateways.backends[id],
             let pool = worker.nextPool(of: backend, as: nil, excluding: [])
         else { return nil }

@@ -113,6 +113,8 @@ final class Exchange {
         on worker: Worker, mirroringTo backend: Int? = nil
     ) {
         mirroredTo = backend
+        // A mirror's backend is a number in the routes that its original was given.
+        if backend == nil { worker.refreshRoutes() }
         let head: RequestHead =
             request.isAmbiguous && backend == nil
             ? worker.routes.unambiguous(request, from: origin) : request

@@ -9,6 +9,7 @@ import NIOSSL
 package final class Proxy: Sendable {
     let certificates = CertificateSelector()
     let passwords = PasswordFiles([:])
+    private let routes: PublishedRoutes = PublishedRoutes()
     private let group: any EventLoopGroup
     private let workers: [Worker]
     private let log: Logger
@@ -26,8 +27,8 @@ package final class Proxy: Sendable {
         let log = Logger(lines: throttled.line)
         self.group = group
         self.log = log
-        workers = group.makeIterator().map { [passwords] in
-            Worker(loop: $0, passwords: passwords, recorder: recorder, log: log)
+        workers = group.makeIterator().map { [routes, passwords] in
+            Worker(loop: $0, routes: routes, passwords: passwords, recorder: recorder, log: log)
         }
     }
 
@@ -111,6 +112,7 @@ package final class Proxy: Sendable {
         _ channel: any Channel, of client: Origin.Client, on worker: Worker, tls: NIOSSLContext?,
         _ servesIngresses: Bool
     ) throws {
+        worker.refreshRoutes()
         let gateways: GatewayRouter = worker.routes.gateways
         let address: IPAddress? = gateways.gatewayAddress(channel.localAddress?.ipAddress)
         let port: GatewayRouter.Port? = gateways.port(channel.localAddress?.port ?? 0, at: address)
@@ -134,13 +136,19 @@ package final class Proxy: Sendable {
         try pipeline.addHandler(HTTP1Downstream(origin: origin, worker: worker))
     }
 
-    /// Returns when new requests use the routes.
+    /// New requests use the routes from one moment on, on every event loop.
     package func update(_ router: Router) async {
-        for worker in workers { try? await worker.loop.submit { worker.update(router) }.get() }
+        routes.publish(router)
+        await announceRoutes()
     }
 
     package func update(_ gateways: GatewayRouter) async {
-        for worker in workers { try? await worker.loop.submit { worker.update(gateways) }.get() }
+        routes.publish(gateways)
+        await announceRoutes()
+    }
+
+    private func announceRoutes() async {
+        for worker in workers { try? await worker.loop.submit { worker.routesChanged() }.get() }
     }
 
     /// Streams to these endpoints end after `Timeouts.removal`, unless a route uses them then.

@@ -30,6 +30,7 @@ struct TLSFrontend {
 
     /// False if nothing serves the name.
     private func serve(_ name: String) throws -> Bool {
+        worker.refreshRoutes()
         let port: Int = channel.localAddress?.port ?? 0
         let handshake: Routes.Handshake? = ingress.map {
             worker.routes.handshake(

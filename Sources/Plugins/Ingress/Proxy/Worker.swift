@@ -37,7 +37,8 @@ protocol Supervised: AnyObject {
     func close()
 }
 
-/// The state of the proxy on one event loop. Requests never leave their loop, and take no locks.
+/// The state of the proxy on one event loop. Requests never leave their loop, and only the first
+/// after a change of routes takes a lock.
 final class Worker: @unchecked Sendable {
     // Sendable because it is used on `loop` only.
     let loop: any EventLoop
@@ -46,6 +47,8 @@ final class Worker: @unchecked Sendable {
     let recorder: RequestRecorder?
     let passwordChecks: PasswordChecks
     private(set) var routes: Routes = Routes(ingresses: Router(), gateways: GatewayRouter())
+    private var routesVersion: UInt64 = 0
+    private let published: PublishedRoutes
     var openMirrors: Int = 0
     var openFlows: Int = 0
     private var date: (seconds: Int, text: String) = (0, "")
@@ -56,24 +59,28 @@ final class Worker: @unchecked Sendable {
     private var drained: EventLoopPromise<Void>?
     private(set) var isDraining = false
 
-    init(loop: any EventLoop, passwords: PasswordFiles, recorder: RequestRecorder?, log: Logger) {
+    init(
+        loop: any EventLoop, routes: PublishedRoutes, passwords: PasswordFiles,
+        recorder: RequestRecorder?, log: Logger
+    ) {
         self.loop = loop
+        published = routes
         self.passwords = passwords
         self.recorder = recorder
         passwordChecks = PasswordChecks(loop: loop)
         self.log = log
     }
 
-    /// Open exchanges keep their backend connections.
-    func update(_ router: Router) {
+    /// Called where a connection, a request or a flow begins. Between two calls `routes` stays the
+    /// same, so the steps of one decision read one version.
+    func refreshRoutes() {
         assert(loop.inEventLoop)
-        routes = Routes(ingresses: router, gateways: routes.gateways)
-        cancelDialling()
+        if let newer = published.newer(than: routesVersion) { (routes, routesVersion) = newer }
     }
 
-    func update(_ gateways: GatewayRouter) {
-        assert(loop.inEventLoop)
-        routes = Routes(ingresses: routes.ingresses, gateways: gateways)
+    /// Open exchanges keep their backend connections.
+    func routesChanged() {
+        refreshRoutes()
         cancelDialling()
     }
 
