@@ -156,7 +156,12 @@ final class Entrance: Sendable {
     }
 
     /// Of a TCP or UDP listener: the rule of its oldest route.
-    var soleRule: GatewayRule? { tables.first(matching: "") { $0.root.first?.rule } }
+    var soleRule: GatewayRule? { rule(forServer: "") }
+
+    /// Of a listener that does not read HTTP.
+    func rule(forServer name: String) -> GatewayRule? {
+        tables.first(matching: name) { $0 }?.root.first?.rule
+    }
 }
 
 /// Chooses the rule of a Gateway API route for a request. Pure.

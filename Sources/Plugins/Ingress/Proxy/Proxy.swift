@@ -115,12 +115,19 @@ package final class Proxy: Sendable {
         worker.refreshRoutes()
         let gateways: GatewayRouter = worker.routes.gateways
         let address: IPAddress? = gateways.gatewayAddress(channel.localAddress?.ipAddress)
-        let port: GatewayRouter.Port? = gateways.port(channel.localAddress?.port ?? 0, at: address)
+        let number: Int = channel.localAddress?.port ?? 0
+        let port: GatewayRouter.Port? = gateways.port(number, at: address)
         // A socket for all addresses also accepts at those of Gateways without this port.
         if address != nil, port == nil { return channel.close(promise: nil) }
         let tls: NIOSSLContext? = address == nil ? tls : nil
         if port?.use == .raw {
-            return try Tunnel.serve(channel, at: port?.entrance(for: ""), on: worker)
+            guard let entrance = port?.entrance(for: ""),
+                let backend = entrance.soleRule?.drawBackend()
+            else { return channel.close(promise: nil) }
+            let target = Tunnel.Target(
+                backend: backend, entrance: entrance, port: number, gatewayAddress: address,
+                serverName: "")
+            return try Tunnel.serve(channel, to: target, on: worker)
         }
         if port?.use == .tls {
             return try TLSFrontend(

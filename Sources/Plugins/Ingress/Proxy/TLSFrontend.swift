@@ -56,17 +56,15 @@ struct TLSFrontend {
         if entrance.mode == .https {
             return try serveHTTP(name, behind: handler(), clientAuthorities: authorities)
         }
-        guard let rule = entrance.tables.first(matching: name, { $0 })?.root.first?.rule else {
-            return try serveAsIngress(name)
-        }
+        guard let rule = entrance.rule(forServer: name) else { return try serveAsIngress(name) }
         guard let backend = rule.drawBackend() else { return false }
         let pipeline: ChannelPipeline.SynchronousOperations = channel.pipeline.syncOperations
         if let tls = handler() { try pipeline.addHandler(tls) }
         let tunnel = Tunnel(worker: worker)
         try pipeline.addHandler(tunnel)
         let target = Tunnel.Target(
-            backend: backend, isPassthrough: entrance.mode == .passthrough,
-            identity: entrance.identity)
+            backend: backend, entrance: entrance, port: port, gatewayAddress: gatewayAddress,
+            serverName: name)
         // A client that fails the check must not get a connection to the backend.
         if authorities == nil { tunnel.connect(to: target) } else { tunnel.awaitHandshake(target) }
         return true

@@ -1,3 +1,4 @@
+import Basics
 import HTTP
 import Logging
 import NIOCore
@@ -8,11 +9,28 @@ import NIOTLS
 final class Tunnel: HTTP1Connection {
     struct Target {
         let backend: Int
+        let entrance: Entrance
+        let port: Int
+        let gatewayAddress: IPAddress?
+        let serverName: String
+
         /// Whether the backend gets the bytes as they are, whatever TLS policy it has.
-        let isPassthrough: Bool
-        let identity: ListenerCertificate?
+        var isPassthrough: Bool { entrance.mode == .passthrough }
         /// Whether one direction goes on after the other has ended.
-        var allowsHalfClosure: Bool = false
+        var allowsHalfClosure: Bool { entrance.mode == .tcp }
+
+        /// The route may have moved to another backend since the client came. That one is drawn
+        /// only if the listener still treats and checks clients as it did this one.
+        func current(in gateways: GatewayRouter) -> Self? {
+            if gateways.backends[backend] != nil { return self }
+            guard let new = gateways.port(port, at: gatewayAddress)?.entrance(for: serverName),
+                new.mode == entrance.mode, new.clientAuthorities == entrance.clientAuthorities,
+                let drawn = new.rule(forServer: serverName)?.drawBackend()
+            else { return nil }
+            return Self(
+                backend: drawn, entrance: new, port: port, gatewayAddress: gatewayAddress,
+                serverName: serverName)
+        }
     }
 
     private static let attemptsMax: Int = 8
@@ -32,17 +50,11 @@ final class Tunnel: HTTP1Connection {
     }
 
     /// Takes a new connection to a TCP listener.
-    static func serve(_ channel: any Channel, at entrance: Entrance?, on worker: Worker) throws {
-        guard let backend = entrance?.soleRule?.drawBackend() else {
-            return channel.close(promise: nil)
-        }
+    static func serve(_ channel: any Channel, to target: Target, on worker: Worker) throws {
         try channel.syncOptions?.setOption(.allowRemoteHalfClosure, value: true)
         let tunnel = Tunnel(worker: worker)
         try channel.pipeline.syncOperations.addHandler(tunnel)
-        tunnel.connect(
-            to: Target(
-                backend: backend, isPassthrough: false, identity: entrance?.identity,
-                allowsHalfClosure: true))
+        tunnel.connect(to: target)
     }
 
     /// Connects once the client's TLS handshake has succeeded.
@@ -81,10 +93,11 @@ final class Tunnel: HTTP1Connection {
     }
 
     /// Finds the other side for a client, among the endpoints of a backend.
-    func connect(to target: Target, excluding failed: [Endpoint] = []) {
+    func connect(to wanted: Target, excluding failed: [Endpoint] = []) {
         guard !isClosing, failed.count < Self.attemptsMax,
+            let target = wanted.current(in: worker.routes.gateways),
             let list = worker.routes.gateways.backends[target.backend],
-            let chosen = worker.nextPool(of: list, as: target.identity, excluding: failed)
+            let chosen = worker.nextPool(of: list, as: target.entrance.identity, excluding: failed)
         else { return close() }
         let endpoint: Endpoint = chosen.endpoint
         let bare = Endpoint(address: endpoint.address, port: endpoint.port)
