@@ -58,6 +58,35 @@ struct ClientCertificateTests {
         #expect(try [nil, "other"].map { try answer(plan, checkedBy: $0) } == ["421", "421"])
     }
 
+    @Test(arguments: [true, false])
+    func `A listener keeps its CA until the next one has been read`(exists: Bool) throws {
+        let pem = authority.pair.certificatePEM
+        let (first, old) = try self.plan(tls: ["frontend": ["default": validation(["name": "ca"])]])
+        var plan = first
+        var new = old
+        new.spec["tls"] = ["frontend": ["default": validation(["name": "next"])]]
+        plan.take([change(old, new)])
+        #expect(try answer(plan, checkedBy: pem).hasPrefix("n/r"))
+        #expect(try answer(plan, checkedBy: nil) == "421")
+
+        let other = try CertificateAuthority.create(commonName: "next", now: .now())
+        let next = object(
+            .configMap, "next", ["data": ["ca.crt": .string(other.pair.certificatePEM)]])
+        plan.load(found: exists ? next : nil, as: ObjectReference(next))
+        plan.take([])
+        #expect(try answer(plan, checkedBy: pem) == (exists ? "421" : "none"))
+    }
+
+    @Test func `A listener is closed while its first CA is being read`() throws {
+        let (first, old) = try self.plan(tls: [:])
+        var plan = first
+        #expect(try answer(plan, checkedBy: nil).hasPrefix("n/r"))
+        var new = old
+        new.spec["tls"] = ["frontend": ["default": validation(["name": "ca"])]]
+        plan.take([change(old, new)])
+        #expect(try answer(plan, checkedBy: nil) == "none")
+    }
+
     @Test func `A port's own setting replaces the default`() throws {
         let lenient = validation(["name": "ca"], mode: "AllowInsecureFallback")
         for own in [[:], lenient] as [JSON] {

@@ -156,7 +156,7 @@ struct BackendTable: Sendable {
         for key in changed {
             guard let entry = entries[key.service]?[key] else { continue }
             let isServed: Bool = entry.fault == nil && excess(among: [key]) == nil
-            let made: Backend? = isServed ? backend(key) : nil
+            let made: Backend? = isServed ? backend(key, after: backends[entry.id]) : nil
             backends[entry.id] = made
         }
         changed = []
@@ -245,7 +245,7 @@ struct BackendTable: Sendable {
         key.use == .datagram ? service.udpPorts[key.port] : service.ports[String(key.port)]
     }
 
-    private func backend(_ key: Key) -> Backend? {
+    private func backend(_ key: Key, after earlier: Backend?) -> Backend? {
         guard let service = compiled[key.service], let port = Self.port(key, of: service) else {
             return nil
         }
@@ -259,7 +259,11 @@ struct BackendTable: Sendable {
         let policy: BackendPolicy? =
             winner(for: BackendPolicy.Target(service: key.service, section: port.name))
             ?? winner(for: BackendPolicy.Target(service: key.service, section: nil))
-        let verification: BackendVerification? = policy?.outcome(authorities).verification
+        let outcome: BackendPolicy.Outcome? = policy?.outcome(authorities)
+        // While a policy moves to another ConfigMap, the backend is verified as before.
+        let verification: BackendVerification? =
+            outcome?.isPending == true && outcome?.unresolved == nil
+            ? earlier?.endpoints.first?.verification : outcome?.verification
         for var endpoint in service.endpoints(of: port) where policy == nil || verification != nil {
             if declared.isTLS || policy != nil {
                 endpoint.tlsProtocol =

@@ -46,9 +46,11 @@ extension GatewayPlan {
         state.unresolved = faults.first ?? state.listener.unknownKinds
     }
 
-    /// A listener without a usable CA is not served, also while that is being read.
+    /// A listener without a usable CA is not served, also while its first one is being read. While
+    /// it moves to other ConfigMaps, it keeps the check that it had `earlier`.
     func resolveClientCheck(
-        _ state: inout ListenerState, of gateway: CompiledGateway, _ uses: inout CredentialUses
+        _ state: inout ListenerState, of gateway: CompiledGateway, earlier: ListenerState?,
+        _ uses: inout CredentialUses
     ) {
         guard state.listener.mode?.needsCertificate == true,
             let check = gateway.clientCheck(onPort: state.listener.key.port)
@@ -58,6 +60,7 @@ extension GatewayPlan {
             return
         }
         var bundles: [String] = []
+        var isReading: Bool = false
         var faults: [Fault] = []
         for named in check.authorities {
             let reason: String =
@@ -66,7 +69,7 @@ extension GatewayPlan {
                 let configMap = try locate(
                     named, as: .configMap, for: gateway.reference, reason: reason, &uses)
                 guard let loaded = backends.authorities[configMap] else {
-                    state.isPending = true
+                    (state.isPending, isReading) = (true, true)
                     continue
                 }
                 bundles.append(try loaded.get())
@@ -75,7 +78,13 @@ extension GatewayPlan {
             }
         }
         state.unresolved = faults.first ?? state.unresolved
-        if bundles.isEmpty {
+        let kept: ListenerState? =
+            isReading && earlier?.listener.key == state.listener.key ? earlier : nil
+        if let authorities = kept?.clientAuthorities {
+            state.clientAuthorities = authorities
+        } else if check.isOptional, kept?.invitesCertificate == true {
+            state.invitesCertificate = true
+        } else if bundles.isEmpty {
             state.clientFault = Fault("NoValidCACertificate", "no CA for clients can be used")
         } else if check.isOptional {
             state.invitesCertificate = true

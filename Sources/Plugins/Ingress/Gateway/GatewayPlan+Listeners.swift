@@ -128,6 +128,7 @@ extension GatewayPlan {
     /// Decides anew for all Gateways and ListenerSets, oldest first.
     mutating func settleListeners() {
         let earlier: [ObjectReference: [ListenerState]] = listeners.states
+        let earlierGateways: [ObjectReference: GatewayState] = listeners.gatewayStates
         let holders: [Holder] = holders()
         var claims = Claims(working: workingListeners(of: holders))
         (listeners.states, listeners.gatewayStates, listeners.open) = ([:], [:], [:])
@@ -135,6 +136,7 @@ extension GatewayPlan {
             let (reference, gateway) = (holder.reference, holder.gateway)
             if reference == gateway.reference {
                 var common: GatewayState = resolveIdentity(of: gateway, &claims.credentials)
+                if common.isPending { common.identity = earlierGateways[reference]?.identity }
                 if hasOwnAddress(gateway) || takesLocalAddress(gateway, claims) {
                     common.own = GatewayAddresses(pooled[gateway.service], wishes: gateway.wishes)
                 }
@@ -147,14 +149,12 @@ extension GatewayPlan {
                 listener, conflict in
                 var state = ListenerState(listener: listener)
                 resolveCertificates(&state, of: reference, &claims.credentials)
-                // While a listener moves to another Secret, it keeps its certificates.
-                if state.isPending,
-                    let old = earlier[reference]?.first(where: { $0.listener.name == listener.name }
-                    )
-                {
-                    state.certificates += old.certificates
+                let old: ListenerState? = earlier[reference]?.first {
+                    $0.listener.name == listener.name
                 }
-                resolveClientCheck(&state, of: gateway, &claims.credentials)
+                // While a listener moves to another Secret, it keeps its certificates.
+                if state.isPending { state.certificates += old?.certificates ?? [] }
+                resolveClientCheck(&state, of: gateway, earlier: old, &claims.credentials)
                 if refusal(of: gateway) == nil {
                     state.conflict = conflict
                     admit(&state, of: gateway, at: site, &claims)
