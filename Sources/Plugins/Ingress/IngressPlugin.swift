@@ -149,8 +149,8 @@ public struct IngressPlugin: Sendable {
                         plan.update(routes)
                         recorder?.follow(routes)
                     }
-                    await proxy.update(plan.router)
                     await secrets.follow(results)
+                    await proxy.update(plan.router)
                     var dirty = DirtyKeys()
                     for routes in results { status.withLock { $0.follow(routes, dirty: &dirty) } }
                     writer.mark(dirty.keys)

@@ -4,7 +4,8 @@ import Documents
 import Reconciling
 import Views
 
-typealias PasswordFiles = Locked<[ObjectReference: PasswordFile]>
+/// The Secrets that have been read, with nil for one that is missing.
+typealias PasswordFiles = Locked<[ObjectReference: PasswordFile?]>
 
 /// The users in one version of a Secret.
 final class PasswordFile: Sendable {

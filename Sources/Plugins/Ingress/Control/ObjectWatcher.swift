@@ -25,8 +25,8 @@ final class ObjectWatcher: Sendable {
         while !Task.isCancelled {
             do {
                 let response: RangeResponse = try await store.range(RangeRequest(range))
-                failures = 0
                 if !Task.isCancelled { try load(response.keyValues.first) }
+                failures = 0
                 if reserveWatch(in: object.namespace) {
                     defer { releaseWatch(in: object.namespace) }
                     try await waitForChange(of: range, after: response.revision)

@@ -44,12 +44,14 @@ actor SecretTracker {
     /// Whether the first read of every Secret has ended.
     var isLoaded: Bool { !isPublicationDue && entries.values.allSatisfy(\.isLoaded) }
 
+    /// Called before the proxy gets these routes, so that their clients wait for the Secrets.
     func follow(_ results: [NamespaceRoutes]) {
         for routes in results {
             let old: Uses = namespaces[routes.namespace] ?? Uses()
             let new = Uses(certificates: routes.certificates, logins: routes.logins)
             guard new != old else { continue }
             namespaces[routes.namespace] = new == Uses() ? nil : new
+            selector.expect(new.certificates.flatMap(\.hosts))
             let wanted: Set<ObjectReference> = new.secrets
             for secret in old.secrets.subtracting(wanted) {
                 entries.removeValue(forKey: secret)?.task.cancel()
@@ -129,15 +131,19 @@ actor SecretTracker {
             warnings.append(
                 EventRecord(.warning, problem.reason, message, about: use.owner.identity))
         }
+        var expected = HostTable<Void>()
         // While an Ingress moves to another Secret, its hosts keep their certificates.
         for use in uses where entries[use.secret]?.isLoaded == false {
             for host in use.hosts where table.values[host] == nil {
                 table.values[host] = published.values[host]
+                expected.values[host] = ()
             }
         }
         published = table
-        selector.update(table)
-        passwords.withLock { [files = entries.compactMapValues(\.passwords)] in $0 = files }
+        selector.update(table, expecting: expected)
+        let files: [ObjectReference: PasswordFile?] =
+            entries.filter(\.value.isLoaded).mapValues(\.passwords)
+        passwords.withLock { $0 = files }
         for use in namespaces.values.flatMap(\.logins) {
             let login: RoutePolicy.Login = use.login
             guard entries[login.secret]?.isLoaded == true else { continue }

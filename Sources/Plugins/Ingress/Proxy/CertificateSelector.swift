@@ -63,13 +63,26 @@ struct ServerCertificate: Sendable {
 
 /// Chooses the certificate of each TLS handshake by its server name.
 final class CertificateSelector: Sendable {
-    private let table = Locked(HostTable<ServerCertificate>())
+    private struct Tables {
+        var certificates: HostTable<ServerCertificate> = HostTable()
+        /// The hosts whose Secrets may not have been read yet.
+        var expected: HostTable<Void> = HostTable()
+    }
 
-    func update(_ new: HostTable<ServerCertificate>) { table.withLock { $0 = new } }
+    private let tables: Locked<Tables> = Locked(Tables())
+
+    func update(_ new: HostTable<ServerCertificate>, expecting expected: HostTable<Void>) {
+        tables.withLock { $0 = Tables(certificates: new, expected: expected) }
+    }
+
+    /// Until the next update, handshakes for these hosts wait if they have no certificate.
+    func expect(_ hosts: [String]) {
+        tables.withLock { for host in hosts { $0.expected.values[host] = () } }
+    }
 
     /// Whether this name gets the certificate of an Ingress.
     func covers(_ name: String) -> Bool {
-        table.withLock { $0 }.first(matching: name) { _ in true } ?? false
+        tables.withLock { $0.certificates }.first(matching: name) { _ in true } ?? false
     }
 
     /// Names without a certificate get a generated one that no client trusts.
@@ -85,13 +98,29 @@ final class CertificateSelector: Sendable {
         configuration.privateKey = nil
         configuration.sslContextCallback = { hello, promise in
             let name = hello.serverHostname?.lowercased() ?? ""
-            let table = self.table.withLock { $0 }
-            let chosen = table.first(matching: name) { $0 } ?? fallback
-            var override = NIOSSLContextConfigurationOverride()
-            override.certificateChain = chosen.chain
-            override.privateKey = chosen.key
-            promise.succeed(override)
+            self.choose(for: name, fallback: fallback, after: SecretWait(), promise)
         }
         return try NIOSSLContext(configuration: configuration)
+    }
+
+    private func choose(
+        for name: String, fallback: ServerCertificate, after earlier: SecretWait,
+        _ promise: EventLoopPromise<NIOSSLContextConfigurationOverride>
+    ) {
+        let tables: Tables = tables.withLock { $0 }
+        let found: ServerCertificate? = tables.certificates.first(matching: name) { $0 }
+        var wait: SecretWait = earlier
+        if found == nil, tables.expected.first(matching: name, { $0 }) != nil,
+            let pause = wait.next()
+        {
+            promise.futureResult.eventLoop.scheduleTask(in: pause) { [wait] in
+                self.choose(for: name, fallback: fallback, after: wait, promise)
+            }.futureResult.cascadeFailure(to: promise)
+            return
+        }
+        var override = NIOSSLContextConfigurationOverride()
+        override.certificateChain = (found ?? fallback).chain
+        override.privateKey = (found ?? fallback).key
+        promise.succeed(override)
     }
 }

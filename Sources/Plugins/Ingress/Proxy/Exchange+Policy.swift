@@ -46,9 +46,15 @@ extension Exchange {
             ?? (Double.random(in: 0..<1) < canary.share ? other : main)
     }
 
-    /// False while the password is being checked. The exchange then continues by itself.
+    /// False while the Secret is being read or the password checked. The exchange then continues
+    /// by itself.
     private func isSignedIn(_ login: RoutePolicy.Login, _ header: String?) throws(Refusal) -> Bool {
-        guard let file = worker.passwords.withLock({ $0[login.secret] }) else {
+        let read: PasswordFile?? = worker.passwords.withLock { $0[login.secret] }
+        if case .none = read, let pause = secretWait.next() {
+            worker.loop.assumeIsolated().scheduleTask(in: pause) { self.attempt() }
+            return false
+        }
+        guard let file = read ?? nil else {
             throw Refusal(503, "the Secret with this route's passwords is missing")
         }
         let challenge = Refusal(

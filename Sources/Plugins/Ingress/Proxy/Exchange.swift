@@ -101,6 +101,7 @@ final class Exchange {
     /// Whether the response has no declared length.
     private var isStream: Bool = false
     private var hasPaused = false
+    var secretWait: SecretWait = SecretWait()
     private var usesHTTP2 = false
     private var attempts = 0
     private var deliveries = 0
