@@ -53,7 +53,13 @@ final class RecordingEnvironment: ReplicaEnvironment, @unchecked Sendable {
 
     private(set) var defragmentations = 0
     func defragment(_ keyspace: Keyspace) { defragmentations += 1 }
-    func log(_ work: LogWork) { works.append(work) }
+    /// How often the log was told to give back its reserves.
+    private(set) var shrinks = 0
+
+    func log(_ work: LogWork) {
+        works.append(work)
+        if case .shrink = work { shrinks += 1 }
+    }
 
     private(set) var sentWhileAlone = 0
 

@@ -50,6 +50,18 @@ import Testing
         #expect(try refusal(put(count)) == nil)
     }
 
+    /// What a snapshot releases becomes spare segments, which may be all that keeps the alarm on.
+    @Test func aShortLogGivesBackItsSparesWithoutASnapshot() throws {
+        defer { fixture.end() }
+        try fixture.tick(200)
+        #expect(fixture.environment.shrinks == 0)
+        fixture.environment.disk = DiskSpace(freeBytes: 3 << 20, totalBytes: 64 << 20)
+        try fixture.tick(150)
+        #expect(fixture.environment.status.alarms.map(\.kind) == [.noSpace])
+        #expect(fixture.environment.shrinks == 2)
+        #expect(fixture.environment.savedSnapshots == 0)
+    }
+
     private func waitForNoAlarm() throws {
         for _ in 0..<100 where !fixture.environment.status.alarms.isEmpty {
             fixture.now = fixture.now.advanced(milliseconds: 50)

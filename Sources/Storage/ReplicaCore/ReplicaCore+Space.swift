@@ -117,11 +117,11 @@ extension ReplicaCore {
     /// Gives back what the log holds in reserve, and takes a snapshot, behind which the log can go,
     /// if there is room for one. At most every few seconds: each costs a snapshot.
     private func shrinkLog(_ limits: SpaceLimits, _ disk: DiskSpace, used: UInt64) {
-        guard ticks >= space.shrinkAtTick, !snapshots.isSaving, snapshots.logBytes > 1 << 20
-        else { return }
+        guard ticks >= space.shrinkAtTick, !snapshots.isSaving else { return }
         space.shrinkAtTick = ticks + 100
+        // Also for a short log: the segments that the last snapshot released have become spares.
         environment.log(.shrink)
-        if limits.fitsSnapshot(disk, of: used) { beginSnapshot() }
+        if snapshots.logBytes > 1 << 20, limits.fitsSnapshot(disk, of: used) { beginSnapshot() }
     }
 
     /// Why a command must be refused while an alarm is on.
