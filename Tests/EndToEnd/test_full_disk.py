@@ -84,7 +84,8 @@ class FullDiskTests(unittest.TestCase):
                 found = self.cluster.etcdctl("get", key, "--print-value-only", number=number)
                 self.assertEqual(found.out.rstrip("\n"), value, key)
 
-        kept = {key: value for key, value in acknowledged.items() if int(key[5:]) % 5 == 0}
+        # Under 1 MiB stays. A snapshot of more is not written into this disk's last bytes.
+        kept = dict(list(acknowledged.items())[::5][:8])
         for key in acknowledged:
             if key not in kept:
                 self.cluster.etcdctl("del", key)
