@@ -20,13 +20,15 @@ final class Tunnel: HTTP1Connection {
         var allowsHalfClosure: Bool { entrance.mode == .tcp }
 
         /// The route may have moved to another backend since the client came. That one is drawn
-        /// only if the listener still treats and checks clients as it did this one.
+        /// only if the client would have had the same handshake with today's listener.
         func current(in gateways: GatewayRouter) -> Self? {
-            if gateways.backends[backend] != nil { return self }
             guard let new = gateways.port(port, at: gatewayAddress)?.entrance(for: serverName),
                 new.mode == entrance.mode, new.clientAuthorities == entrance.clientAuthorities,
-                let drawn = new.rule(forServer: serverName)?.drawBackend()
-            else { return nil }
+                new.certificates == entrance.certificates,
+                let rule = new.rule(forServer: serverName),
+                !rule.compiled.targets.contains(where: { $0.backend.id == backend }),
+                let drawn = rule.drawBackend()
+            else { return gateways.backends[backend] == nil ? nil : self }
             return Self(
                 backend: drawn, entrance: new, port: port, gatewayAddress: gatewayAddress,
                 serverName: serverName)
