@@ -139,7 +139,7 @@ package final class Proxy: Sendable {
             channel, client: client, isTLS: tls != nil, gatewayAddress: address,
             servesIngresses: servesIngresses)
         let pipeline = channel.pipeline.syncOperations
-        if let tls { try pipeline.addHandler(NIOSSLServerHandler(context: tls)) }
+        if let tls { try pipeline.addHandlers(HelloLimit(), NIOSSLServerHandler(context: tls)) }
         try pipeline.addHandler(HTTP1Downstream(origin: origin, worker: worker))
     }
 

@@ -71,7 +71,9 @@ struct TLSFrontend {
     }
 
     private func serveAsIngress(_ name: String) throws -> Bool {
-        try serveHTTP(name, behind: ingress.map { NIOSSLServerHandler(context: $0.context) })
+        guard let ingress else { return false }
+        try channel.pipeline.syncOperations.addHandler(HelloLimit())
+        return try serveHTTP(name, behind: NIOSSLServerHandler(context: ingress.context))
     }
 
     private func serveHTTP(
