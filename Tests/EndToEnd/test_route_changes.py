@@ -118,6 +118,20 @@ class RouteChanges(unittest.TestCase):
                 self.assertEqual(link.getpeercert(True),
                                  ssl.PEM_cert_to_DER_cert(read(self.pair[0])))
 
+    def test_a_handshake_that_waits_for_its_secret_takes_no_flood(self):
+        outgoing = ssl.MemoryBIO()
+        session = self.tls.wrap_bio(ssl.MemoryBIO(), outgoing, server_hostname="flood.test")
+        with self.assertRaises(ssl.SSLWantReadError):
+            session.do_handshake()
+        # The ingress tries a Secret that it cannot decode for about a second.
+        self.cluster.etcdctl("put", "/registry/secrets/default/flood", "garbage")
+        self.addCleanup(self.cluster.etcdctl, "del", "/registry/secrets/default/flood")
+        self.put(ingress("flood", "old", tls=[{"secretName": "flood"}]))
+        wait_for("the route", lambda: self.ask("flood") != 404, every=0)
+        link = self.enterContext(socket.create_connection(("127.0.0.1", self.cluster.tls_port), 30))
+        with self.assertRaises(ConnectionError):
+            link.sendall(outgoing.read() + bytes(32 << 20))
+
     def test_a_user_stays_signed_in_while_the_passwords_move(self):
         login = b"Basic " + b64encode(b"user:password")
         before = 404
@@ -176,7 +190,9 @@ class RouteChanges(unittest.TestCase):
         parent = gateway("raw", listener("tcp", port, "TCP"))
         first, second = (make("TCPRoute", "raw", parentRefs=[{"name": "raw"}],
                               rules=[{"backendRefs": [to(name)]}]) for name in ("silent", "new"))
-        self.put(parent, first)
+        # This one keeps the first backend in use.
+        younger = make("TCPRoute", "raw2", **first["spec"])
+        self.put(parent, first, younger)
         wait_for("the route", lambda: self.is_in_effect(parent) and self.is_in_effect(first))
         client = self.enterContext(
             contextlib.closing(http.client.HTTPConnection("127.0.0.1", port, 30)))
@@ -185,16 +201,16 @@ class RouteChanges(unittest.TestCase):
         self.put(second)
         self.assertEqual(json.loads(client.getresponse().read())["port"], self.ports["new"])
 
-    def test_a_handshake_follows_its_route_unless_the_check_of_clients_changed(self):
+    def test_a_handshake_follows_its_route_unless_the_credentials_changed(self):
         port = free_ports(1)
         stranger = Maker(self.cluster.scratch + "/other").authority("stranger")
         self.cluster.apply(data("ConfigMap", "wider", ca_crt=read(self.authority[0])
                                 + read(stranger[0])),
-                           *(item for name in ("one", "two", "three")
+                           *(item for name in ("one", "two", "three", "four")
                              for item in service(name, [self.ports["new"]])))
 
-        def serve(backend, authorities):
-            terminating = listener("tls", port, "TLS", "listener0")
+        def serve(backend, authorities, certificate="listener0"):
+            terminating = listener("tls", port, "TLS", certificate)
             terminating["tls"]["mode"] = "Terminate"
             items = (gateway("tls", terminating, tls={"frontend": checking(authorities)}),
                      route("tls", {"backendRefs": [to(backend)]}, kind="TLSRoute", parent="tls"))
@@ -226,3 +242,4 @@ class RouteChanges(unittest.TestCase):
         serve("one", "clients0")
         self.assertEqual(answer_across(lambda: serve("two", "clients0")), b"200")
         self.assertEqual(answer_across(lambda: serve("three", "wider")), b"")
+        self.assertEqual(answer_across(lambda: serve("four", "wider", "listener1")), b"")
