@@ -101,7 +101,7 @@ async function start() {
       forgetProvider();
       sessionStorage.setItem('token', issued.token);
     }
-    if (!token()) await borrowToken();
+    if (!token()) await borrowToken(start);
     if (!token()) return showSignIn();
     const apiVersion = 'authentication.k8s.io/v1';
     const [review] = await Promise.all([

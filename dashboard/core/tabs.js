@@ -23,13 +23,20 @@ export function replaceToken(renewed) {
   sessionStorage.setItem('token', renewed);
 }
 
-export async function borrowToken() {
+/** @param {() => void} late Called if a busy tab answers after the wait. */
+export async function borrowToken(late) {
   channel.postMessage({ type: 'ask' });
   const offered = await new Promise(resolve => {
     receive = resolve;
     setTimeout(resolve, 400);
   });
-  if (offered) sessionStorage.setItem('token', offered);
+  if (offered) return sessionStorage.setItem('token', offered);
+  receive = value => {
+    receive = () => {};
+    if (token()) return;
+    sessionStorage.setItem('token', value);
+    late();
+  };
 }
 
 function leave() {

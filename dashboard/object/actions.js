@@ -47,7 +47,8 @@ function restart(subject) {
 
 /** @param {Subject} subject */
 async function rollBack(subject) {
-  const { metadata, spec } = subject.object;
+  // The page may be behind the revisions that are listed next.
+  const { metadata, spec } = await call(pathOf(subject));
   const kind = kindOf(
     subject.kind.kind === 'Deployment' ? 'replicasets.apps' : 'controllerrevisions.apps',
   );
