@@ -32,6 +32,7 @@ import Testing
     @Test(
         arguments: [
             transaction(wide), .leaseRevoke(id: 5),
+            .hashReport(HashReport(member: 2, index: 1, hash: 0)),
             transaction(.transaction(TransactionRequest(success: [], failure: [wide]))),
             transaction(.put(PutRequest(key: [1], value: Bytes(repeating: 0, count: 300_000)))),
         ], [false, true])

@@ -1,3 +1,4 @@
+import Basics
 import Disks
 import Keyspace
 import Raft
@@ -12,7 +13,8 @@ final class RecordingEnvironment: ReplicaEnvironment, @unchecked Sendable {
     private(set) var works: [LogWork] = []
     private(set) var messages: [Message] = []
     private(set) var requests: [PeerRequest] = []
-    private(set) var status = ReplicaStatus()
+    let publishedStatus = Locked(ReplicaStatus())
+    var status: ReplicaStatus { publishedStatus.withLock { $0 } }
     /// What the core is told when it asks.
     var archived = UInt64.max
     var disk: DiskSpace?
@@ -79,7 +81,7 @@ final class RecordingEnvironment: ReplicaEnvironment, @unchecked Sendable {
 
     private(set) var answers: [PeerAnswer] = []
     func send(_ answers: [PeerAnswer], to peer: UInt64) { self.answers += answers }
-    func publish(_ status: ReplicaStatus) { self.status = status }
+    func publish(_ status: ReplicaStatus) { publishedStatus.withLock { $0 = status } }
 
     /// What readers would get.
     private(set) var keyspace: Keyspace?

@@ -79,6 +79,7 @@ extension ReplicaCore {
         var batch: [AppliedEntry] = []
         batch.reserveCapacity(entries.count)
         var isMembershipChanged = false
+        var isStatusChanged = false
         for (entry, decoded) in zip(entries, commands) {
             if entry.kind == .membership { isMembershipChanged = true }
             let command: Command
@@ -91,8 +92,11 @@ extension ReplicaCore {
                     throw Self.failure(decoding: entry, error)
                 }
             }
-            // Members and alarms are read from the status, which follows at the end of the round.
-            if case .membership = command { setAlone(false) }
+            // Members and alarms are read from the status, which follows the keyspace.
+            if case .membership = command {
+                setAlone(false)
+                isStatusChanged = true
+            }
             snapshots.changes += command.changeCount
             claim(entry)
             batch.append(
@@ -109,6 +113,8 @@ extension ReplicaCore {
             throw ReplicaFailure(error)
         }
         raft?.applied(last.index)
+        // Whoever this round answers may look at the status before the round ends.
+        if isStatusChanged { publishStatus() }
         if isMembershipChanged {
             connect()
             advanceMembers()

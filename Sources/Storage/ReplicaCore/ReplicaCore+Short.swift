@@ -25,7 +25,8 @@ extension ReplicaCore {
             default: return false
             }
         }
-        return !hasMore && bytes <= Self.shortRoundBytesMax
+        // Any tick may close a divergent keyspace, which waits for its threads.
+        return !hasMore && divergence == nil && bytes <= Self.shortRoundBytesMax
     }
 
     /// A few bytes may stand for any number of keys: a range, or those of a lease.
@@ -34,6 +35,8 @@ extension ReplicaCore {
         for case let command? in commands {
             switch command.unstamped {
             case .leaseRevoke: return true
+            // It may show a divergence, whose note is synced.
+            case .hashReport: return true
             case .transaction(let request) where request.hasRange: return true
             default: changes += command.changeCount
             }

@@ -399,7 +399,7 @@ public final class ReplicaCore {
         try raft?.lend(to: body)
     }
 
-    private func publishStatus() {
+    func publishStatus() {
         var status = ReplicaStatus()
         status.memberID = memberID
         status.isWaitingForReplacement = memberID == 0
