@@ -7,6 +7,7 @@ import pathlib
 import shutil
 import socket
 import ssl
+import threading
 import time
 import unittest
 
@@ -100,6 +101,21 @@ class JoinTests(unittest.TestCase):
         self.spare.run("ip", "route", "delete", "10.50.9.0/24")
         self.assertEqual(self.s1.nodes(), {"s1": True, "worker": True})
         self.assertEqual(self.s1.voters(), ["s1"])
+
+    def test_2_one_broken_handshake_is_no_refusal(self):
+        def serve(listener):
+            for answer in (b"", b"plain text\n"):
+                with listener.accept()[0] as client:
+                    client.recv(65536)
+                    client.sendall(answer)
+
+        with socket.create_server((SWITCH, 0)) as listener:
+            threading.Thread(target=serve, args=[listener], daemon=True).start()
+            done = self.spare.run(
+                "martlet", "agent", "--server", f"https://{SWITCH}:{listener.getsockname()[1]}",
+                "--token", self.token, "--dns-upstream", SWITCH, *PROCESS, check=False)
+        self.assertEqual(done.code, 1, done)
+        self.assertIn("what came is not TLS", done.err)
 
     def test_3_a_proof_holds_for_one_name_and_role(self):
         identity = json.loads((self.agent.data / "host.json").read_text())["identity"]

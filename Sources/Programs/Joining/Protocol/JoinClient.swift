@@ -45,6 +45,8 @@ public struct JoinClient: Sendable {
         let body: Bytes = try JoinCoding.encode(message)
         let end: MonotonicTime = MonotonicTime.now().advanced(milliseconds: patienceMilliseconds)
         var failure: APIError = rejection(503, "no server is known")
+        // A server that stops can break one handshake; a refusal happens again.
+        var brokenHandshakes: Int = 0
         repeat {
             for server in servers {
                 do {
@@ -53,11 +55,12 @@ public struct JoinClient: Sendable {
                     failure = error
                 } catch let error as HTTPError {
                     failure = rejection(503, "cannot reach \(server): \(error)")
+                    brokenHandshakes = error.code == .tls ? brokenHandshakes + 1 : 0
                     guard error.code == .tls, servers.count == 1 else { continue }
                     if tls.verifiesServer {
                         failure.message += "; do the servers have --tls-san \(server.host)?"
                     }
-                    throw failure
+                    if brokenHandshakes > 1 { throw failure }
                 }
             }
             try await Task.sleep(for: .milliseconds(100))
