@@ -23,4 +23,4 @@ jobs:
         run: >-
           docker run --rm --init --privileged --cgroupns host --volume /tmp
           --volume /lib/modules:/lib/modules:ro --volume "$PWD:/source:ro" swift:6.3-bookworm
-          sh -c 'cp -r /source /martlet && /martlet/tools/test'
+          sh -c 'cp -r /source /martlet && /martlet/tools/test --all'

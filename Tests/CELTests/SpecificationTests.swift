@@ -20,7 +20,7 @@ private let folder = ProcessInfo.processInfo.environment["MARTLET_TEST_CEL_FOLDE
         "format/dyntype support for maps",
     ]
 
-    @Test(.enabled(if: folder != nil)) func cases() throws {
+    @Test(.enabled(if: folder != nil, "MARTLET_TEST_CEL_FOLDER is not set")) func cases() throws {
         let folder = try #require(folder)
         var passed = 0
         var skipped = 0

@@ -15,6 +15,8 @@ ROOT = pathlib.Path(__file__).resolve().parents[2]
 BINARIES = pathlib.Path(os.environ.get("MARTLET_TEST_BINARIES", ROOT / ".build" / "release"))
 MARTLET = str(BINARIES / "martlet")
 DUMP = str(BINARIES / "martlet-dump")
+# Lets tools/bench run the programs under test, whose speed then means nothing.
+BENCH_ENVIRONMENT = {**os.environ, "MARTLET_TEST_BINARIES": str(BINARIES), "MARTLET_TEST_BENCH": "1"}
 KUBECTL = os.environ.get("MARTLET_TEST_KUBECTL", "kubectl")
 ETCDCTL = os.environ.get("MARTLET_TEST_ETCDCTL", "/usr/bin/etcdctl")
 
@@ -51,9 +53,11 @@ def free_ports(count):
     raise RuntimeError("no free ports")
 
 
-def wait_for(what, condition, seconds=60, every=0.1):
-    """Polls until `condition()` is true and answers its value."""
-    end = time.monotonic() + seconds
+def wait_for(what, condition, seconds=60, every=None):
+    """Polls until `condition()` is true and answers its value. Without `every`, a long wait polls
+    less often, because each kubectl takes processor time from the cluster."""
+    start = time.monotonic()
+    end = start + seconds
     last = None
     while time.monotonic() < end:
         try:
@@ -62,10 +66,11 @@ def wait_for(what, condition, seconds=60, every=0.1):
                 return value
         except (subprocess.CalledProcessError, AssertionError, json.JSONDecodeError) as error:
             last = error
-        except (LookupError, StopIteration) as error:
-            # A field or an item that is not there yet.
+        except (LookupError, StopIteration, FileNotFoundError) as error:
+            # A field or an item that is not there yet, or a file that has just gone.
             last = repr(error)
-        time.sleep(every)
+        pause = min(0.5, 0.1 + (time.monotonic() - start) / 10)
+        time.sleep(pause if every is None else every)
     raise AssertionError(f"not within {seconds} s: {what} (last: {last})")
 
 
@@ -87,6 +92,11 @@ def run(command, input=None, timeout=60, env=None, check=True, cwd=None):
     if check and done.returncode != 0:
         raise AssertionError(f"{' '.join(command)}: {result}")
     return result
+
+
+def is_quick():
+    """Whether the program under test has assertions, and reports its blocking calls."""
+    return run([ROOT / "tools/building/is-quick", MARTLET], check=False).code == 0
 
 
 def is_gone(pid):

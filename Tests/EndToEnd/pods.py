@@ -201,8 +201,10 @@ class SharedPodTests(PodTools):
         for log in logs:
             for index in range(1, 5):
                 pathlib.Path(f"{log}.{index}").write_text(f"age {index}")
-            with log.open("a") as file:
-                file.write("x" * (25 << 20) + "last line\n")
+            # One short write: a rotation could begin in the middle of a long one.
+            with log.open("r+") as file:
+                file.seek(25 << 20)
+                file.write("xlast line\n")
         for log in logs:
             wait_for(f"{log} is rotated", lambda log=log: log.stat().st_size < 1 << 20)
             older = [path.read_text() for path in sorted(log.parent.glob(log.name + ".*"))]

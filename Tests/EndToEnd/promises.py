@@ -147,7 +147,9 @@ def exported(module):
 def symbols(module):
     """The path and the text of each public declaration in a built module."""
     flags = ["-I", BINARIES / "Modules"]
-    for pattern in (BINARIES.glob("*.build/module.modulemap"),
+    # The folders of modules that no longer exist stay behind.
+    planned = json.loads((BINARIES / "description.json").read_text())["targetDependencyMap"]
+    for pattern in (*(BINARIES.glob(f"{name}.build/module.modulemap") for name in planned),
                     ROOT.glob("Sources/Support/*/**/module.modulemap"),
                     BINARIES.resolve().parents[1].glob("checkouts/*/Sources/**/module.modulemap")):
         for path in pattern:

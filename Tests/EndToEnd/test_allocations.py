@@ -1,6 +1,7 @@
 """Pins how many heap allocations the server makes for a get and a create.
 
-A bound is a tenth above the count. Lower it after an improvement; raise it only for a reason."""
+Each profile has its own bounds, a tenth above its counts. Lower one after an improvement; raise it
+only for a reason."""
 
 import base64
 import http.client
@@ -10,7 +11,7 @@ import re
 import ssl
 import unittest
 
-from cluster import Cluster
+from cluster import Cluster, is_quick
 
 PODS = "/api/v1/namespaces/default/pods"
 REQUESTS = 100
@@ -67,8 +68,8 @@ class Allocations(unittest.TestCase):
     def test_a_get(self):
         path = f"{PODS}/{self.create()['metadata']['name']}"
         count = self.allocations(lambda: self.ask(path))
-        self.assertTrue(0 < count <= 30, count)
+        self.assertTrue(0 < count <= (44 if is_quick() else 30), count)
 
     def test_a_create(self):
         count = self.allocations(self.create)
-        self.assertTrue(0 < count <= 290, count)
+        self.assertTrue(0 < count <= (730 if is_quick() else 290), count)

@@ -148,6 +148,8 @@ class ProcessTests(InUse, unittest.TestCase):
     runtime = "process"
 
     def test_3_a_killed_client_still_gets_the_second_command_run(self):
+        wait_for("the new agent's tunnel", lambda: self.cluster.kubectl(
+            "get", "--raw", "/api/v1/nodes/node-1/proxy/healthz"))
         (self.a / "done").unlink()
         self.annotate(before="touch /a/mark /a/waits; until [ -e /a/go ]; do sleep 0.1; done")
 
@@ -226,8 +228,14 @@ class ProcessTests(InUse, unittest.TestCase):
 
 class EarlierReleaseTests(unittest.TestCase):
     def test_a_backup_of_0_3_restores(self):
+        self.restore("0.3.tar.xz")
+
+    def test_a_backup_of_0_4_restores(self):
+        self.restore("0.4.tar.xz")
+
+    def restore(self, archive):
         folder = pathlib.Path(self.enterContext(tempfile.TemporaryDirectory()))
-        run(["tar", "--no-same-owner", "-xf", str(ARCHIVES / "0.3.tar.xz")], cwd=folder)
+        run(["tar", "--no-same-owner", "-xf", str(ARCHIVES / archive)], cwd=folder)
         file = folder / "cluster.backup"
         self.assertIn("is in order", run([MARTLET, "backup", "verify", str(file)]).out)
         with restored(file) as (storage, output):

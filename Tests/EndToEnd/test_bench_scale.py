@@ -7,6 +7,8 @@ import tempfile
 import unittest
 from xml.etree import ElementTree
 
+from cluster import BENCH_ENVIRONMENT
+
 TOOLS = pathlib.Path(__file__).resolve().parents[2] / "tools"
 sys.path.append(str(TOOLS / "benchmarks"))
 from ratio_plot import Ratio, plot  # noqa: E402
@@ -16,7 +18,8 @@ class ScaleBenchmarkTests(unittest.TestCase):
     def bench(self, flags, code=0):
         done = subprocess.run(
             [sys.executable, TOOLS / "bench", "scale", "--martlet-only", "--nodes=10", "--rest=0.5",
-             *flags.split()], stdout=subprocess.PIPE, stderr=subprocess.STDOUT, text=True)
+             *flags.split()], stdout=subprocess.PIPE, stderr=subprocess.STDOUT, text=True,
+            env=BENCH_ENVIRONMENT)
         self.assertEqual(done.returncode, code, done.stdout)
         return done.stdout
 

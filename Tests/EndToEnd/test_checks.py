@@ -15,11 +15,13 @@ FAULTS = [
     ("tools/unquoted", "#!/bin/bash\necho $1\n", "SC2086"),
     ("Sources/Support/CNew/new.c", "int f(int x) { return 0; }\n", "unused-parameter"),
     ("tools/new/New.swift", "let  x = 1\n", "Spacing"),
-    ("Sources/Plugins/Ingress/New.swift", "public import Scheduler\n", "not in a lower layer"),
+    ("Sources/Plugins/Ingress/New.swift", "public import Scheduler\n", "part of another plugin"),
+    ("Sources/Storage/Store/New.swift", "import Objects\n", "not in a lower layer"),
     ("Sources/Plugins/Unknown/New.swift", "import Basics\n", "Unknown is not listed"),
-    ("Sources/Support/Scheduler/New.swift", "import Basics\n", "not listed under Support"),
+    ("Sources/Support/Scheduler/New.swift", "import Basics\n", "Support/Scheduler is not listed"),
     ("Sources/Plugins/ClusterDNS/New.swift", "import Keyspace\n", "part of the storage engine"),
-    ("Sources/Plugins/Scheduler/New.swift", "import AgentCore\n", "part of another plugin"),
+    ("Sources/Plugins/Scheduler/New.swift", "import AgentCore\n", "not in a lower layer"),
+    ("Sources/Plugins/NodeAgent/CRI/New.swift", "import Scheduler\n", "part of another plugin"),
     ("Sources/Programs/Settings/New.swift", "import ClusterDNS\n", "is in PluginSettings"),
     ("docs/file.md", "[a](missing.md)\n", "no such file"),
     ("docs/heading.md", "# One\n[a](#two)\n", "no such heading"),
@@ -38,7 +40,8 @@ class CheckTests(unittest.TestCase):
         self.root = pathlib.Path(self.enterContext(tempfile.TemporaryDirectory()))
         shutil.copytree(ROOT / "tools/checks", self.root / "tools/checks")
         for name in ("tools/lint", "tools/isolated", "ruff.toml", "mypy.ini", ".swift-format",
-                     "Tests/EndToEnd/run.py"):
+                     "Package.swift", "Tests/EndToEnd/run.py", "Tests/EndToEnd/cluster.py",
+                     "Tests/EndToEnd/reports.py", ".gitignore"):
             self.write(name, (ROOT / name).read_text()).chmod(0o755)
 
     def write(self, name, text):
@@ -85,15 +88,14 @@ class CheckTests(unittest.TestCase):
             f"lint: docs/{name}.md: not within two links of docs/README.md"
             for name in ("guides/orphan", "three")]))
 
-    def test_the_manual_has_a_word_limit_and_the_internals_have_none(self):
-        self.write("docs/README.md", "[a](one.md) [b](internals/two.md)\n")
-        self.write("docs/internals/two.md", "word " * 60_000)
-        self.write("docs/one.md", "word " * 49_998)
-        self.assertEqual(self.lint(self.root / "docs").out, "lint: ok\n")
-        readme = self.write("README.md", "word\n")
-        done = run([*map(str, [self.root / "tools/lint", readme, self.root / "docs"])], check=False)
-        self.assertEqual(done.code, 1, done)
-        self.assertIn("has 50,001 words, and may have 50,000", done.out)
+    def test_a_swift_file_is_linted_again_when_it_or_the_settings_change(self):
+        source = self.write("fuzz/Lines.swift", "let first: Int = 1\n")
+        for text, code in [("let first: Int = 1\n", 0), ("let first:Int = 1\n", 1)] * 2:
+            source.write_text(text)
+            self.assertEqual(self.lint(source).code, code, text)
+        source.write_text("let first: Int = 1\n")
+        self.write(".swift-format", '{"version": 1, "lineLength": 10}')
+        self.assertEqual(self.lint(source).code, 1)
 
     def stages(self, script):
         script = f"source tools/shell/stages; {script}; finish"
@@ -108,13 +110,38 @@ class CheckTests(unittest.TestCase):
         self.assertRegex(done.out, " s  skipped  two\n")
 
     def test_stages_add_up_their_counts(self):
-        unit = self.write("unit", "✔ Test a() passed after 1 s.\n➜ Test b() skipped.\n"
-                                  '➜ Test c() skipped: "why"\n◇ Test "is skipped: no" started.\n'
-                                  "✔ Test run with 3 tests passed after 1 s.\n")
-        done = self.stages(f"stage unit count_unit_tests <{unit}; stage fails false; "
+        done = self.stages("beside unit echo 1 passed, 0 failed, 2 skipped; beside fails false; "
                            "stage lies bash -c 'echo 5 passed, 0 failed, 4 skipped; exit 1'")
         self.assertEqual((done.code, done.out.splitlines()[-1]),
                          (1, "6 passed, 2 failed, 6 skipped"), done)
+
+    def test_a_failed_gate_ends_the_run(self):
+        done = self.stages("gate lint false; stage later echo reached")
+        self.assertEqual(done.code, 1)
+        self.assertNotIn("reached", done.out)
+
+    def test_a_resumed_run_repeats_only_the_gates(self):
+        done = self.stages("resumes_after=two; gate build true; beside one false; stage two false; "
+                           "stage three true")
+        self.assertEqual((done.code, done.out.splitlines()[-1]),
+                         (0, "2 passed, 0 failed, 2 skipped"), done)
+
+    def test_the_summary_says_why_a_stage_was_skipped(self):
+        done = self.stages("obstacle='it needs root' beside one false; stage two true")
+        self.assertRegex(done.out, "skipped  one\n +skipped: it needs root\n.* ok +two\n")
+
+    def test_a_stage_in_the_background_can_be_interrupted(self):
+        done = self.stages("beside one grep SigIgn /proc/self/status")
+        self.assertEqual(int(done.out.split("SigIgn:")[1].split()[0], 16) & 2, 0)
+
+    def test_each_length_has_the_stages_of_the_shorter_one(self):
+        short, whole, long = (set(run([ROOT / "tools/test", "--list", *flags]).out.splitlines())
+                              for flags in ([], ["--all"], ["--long"]))
+        self.assertEqual(short - whole, {"end-to-end tests of the README"})
+        self.assertLess(whole, long)
+        done = run([ROOT / "tools/test", "--after", "black box"], check=False)
+        self.assertEqual((done.code, done.out), (2, ""))
+        self.assertIn('no stage "black box"', done.err)
 
     def run_modules(self, *flags, **bodies):
         for name, body in bodies.items():
@@ -129,6 +156,18 @@ class CheckTests(unittest.TestCase):
             fails="self.fail()", exits="os._exit(0)", broken="(", skips="self.skipTest('')")
         self.assertEqual((done.code, done.out.splitlines()[-1]),
                          (1, "1 passed, 3 failed, 1 skipped"), done)
+
+    def test_runner_names_the_place_and_the_cause_in_one_line(self):
+        done = self.run_modules(empty="import queue; raise queue.Empty('two\\nlines')")
+        self.assertIn("FAILED test_empty.Tests.test: test_empty.py:4: _queue.Empty: two lines\n",
+                      done.out)
+
+    def test_runner_fails_a_module_whose_programs_report_a_fault(self):
+        report = "print(%r, file=open(os.environ['MARTLET_BLOCKING_CALLS'], 'a'), flush=True)"
+        done = self.run_modules(starts=report % "fsync\tmain task", traps=report % "abort\ttrap",
+                                blocks=report % "fsync\tevent loop")
+        self.assertEqual(done.out.splitlines()[-1], "3 passed, 2 failed, 0 skipped", done)
+        self.assertIn("FAILED test_blocks: fsync on event loop", done.out)
 
     def test_runner_stops_a_module_that_hangs(self):
         done = self.run_modules("--timeout", "1", hangs="signal.pause()")

@@ -80,9 +80,10 @@ class KillTests(unittest.TestCase):
         leader = wait_for("a leader", self.cluster.leader)
         with Writer(self.cluster, prefix) as writer:
             os.kill(self.cluster.pid(f"replica-{leader}"), signal.SIGKILL)
-            time.sleep(3)
-        wait_for("the replica is back", lambda: self.cluster.etcdctl(
-            "endpoint", "health", number=leader, check=False).code == 0)
+            wait_for("the replica is back", lambda: self.cluster.etcdctl(
+                "endpoint", "health", number=leader, check=False).code == 0)
+            written = len(writer.acknowledged)
+            wait_for("further writes", lambda: len(writer.acknowledged) > written + 200)
         for number in (1, 2, 3):
             missing = set(writer.acknowledged) - keys(self.cluster, prefix, number)
             self.assertEqual(missing, set(), f"lost on replica {number}")

@@ -283,6 +283,20 @@ class Dashboard(DashboardTools, unittest.TestCase):
         self.see("Sign in to Martlet")
         self.expect(opened.value.locator("main")).to_contain_text("Sign in to Martlet")
 
+    def test_a_new_tab_takes_an_offer_that_comes_late(self):
+        self.go("/r/namespaces")
+        self.see("default")
+        tab = self.page.context.new_page()
+        self.addCleanup(tab.close)
+        tab.add_init_script("""const post = BroadcastChannel.prototype.postMessage;
+            BroadcastChannel.prototype.postMessage = function (message) {
+                window.deliver = () => post.call(this, message);
+            };""")
+        tab.goto(self.page.url)
+        self.expect(tab.locator("main")).to_contain_text("Sign in to Martlet")
+        tab.evaluate("deliver()")
+        self.expect(tab.locator("main")).to_contain_text("kube-system")
+
     def test_proxied_pages_cannot_read_the_token(self):
         script = ("<body><script>try { document.write(sessionStorage.token) } "
                   "catch (error) { document.write(error.name) }</script>")

@@ -222,6 +222,7 @@ class Daily(DashboardTools, unittest.TestCase):
             "uid": self.get("-n back cm parent")["metadata"]["uid"]}]
         self.kubectl("-n back create -f -", input=json.dumps(child))
         self.kubectl("-n back delete cm parent --cascade=foreground")
+        wait_for("the child's end", lambda: "child" not in self.kubectl("-n back get cm"))
         self.go("/deleted?ns=back")
         self.click("Restore", "tr:has-text('parent')")
         self.expect(self.page.locator("dialog summary strong")).to_have_count(2)
@@ -239,6 +240,11 @@ class Daily(DashboardTools, unittest.TestCase):
         pattern = re.compile(r"/(api/v1|metrics.k8s.io/v1beta1)/nodes(?!.*watch=)")
         self.page.route(pattern, lambda route: route.fulfill(json=nodes))
         self.addCleanup(self.page.unroute, pattern)
+        # The watch would add the cluster's own node.
+        watch = re.compile(r"/api/v1/nodes\?.*watch=")
+        self.page.route(watch, lambda route: route.continue_(
+            url=route.request.url + "&labelSelector=absent"))
+        self.addCleanup(self.page.unroute, watch)
         self.go("/?hosts")
         self.see("2 coresof 8 cores on 2 hosts (25%)", ".chart.cpu")
         self.see("2 GiBof 16 GiB on 2 hosts", ".chart.memory")

@@ -41,6 +41,7 @@ class DivergenceTests(unittest.TestCase):
         self.cluster.directory = self.other
         self.cluster.up()
         self.cluster.store("put", "/odd", "wrong")
+        wait_for("replica 3 has it", lambda: self.get(3, "/odd").out.strip() == "wrong")
         self.cluster.stop()
         self.cluster.directory = real
 

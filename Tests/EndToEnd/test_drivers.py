@@ -379,6 +379,7 @@ class Drivers(PodTools, unittest.TestCase):
         self.api.until(self.attachment("sole"), 404)
         self.create(user("early", claimed("sole"), f"echo up; {IDLE}"))
         self.until("early", lambda: self.get(NODE)["status"]["volumesInUse"])
+        self.api.until(self.attachment("sole"), 200)
         self.patch(self.attachment("sole") + "/status", status={"attachError": {"message": "no"}})
         self.api.create(STORAGE + "csidrivers", named(DISK, spec={"attachRequired": False}))
         self.log("early")

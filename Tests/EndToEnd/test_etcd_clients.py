@@ -81,7 +81,7 @@ class EtcdClientTests(unittest.TestCase):
         # Throughput is the machine's; that the command runs through and cleans up is ours.
         done = self.cluster.etcdctl("check", "perf", "--load=s", check=False, timeout=180)
         self.assertIn("Throughput", done.out, done)
-        self.assertNotIn("FAIL: Too many errors", done.out)
+        self.assertNotIn("too many errors", done.out.lower())
         self.assertEqual(self.keys("/etcdctl-check-perf/"), [])
 
     def test_check_datascale(self):

@@ -25,7 +25,7 @@ class FiveHostTests(unittest.TestCase):
     def setUpClass(cls):
         require_containerd()
         folder = cls.enterClassContext(tempfile.TemporaryDirectory(prefix="martlet-package-"))
-        built = run([f"{ROOT}/tools/package", "--fast", "--only", "deb",
+        built = run([f"{ROOT}/tools/package", "--fast", "--only", "deb", "--allow-quick",
                      "--binaries", str(BINARIES), "--output", folder], timeout=EXTRA_SECONDS)
         run(["dpkg-deb", "-x", built.out.splitlines()[-1], folder])
         cls.lan = Lan(programs=folder + "/usr/bin")

@@ -74,8 +74,10 @@ class Handler(http.server.BaseHTTPRequestHandler):
 class Backend(http.server.ThreadingHTTPServer):
     request_queue_size = 128
 
-    def __init__(self):
+    def __init__(self, tls=None):
         super().__init__((BACKEND_ADDRESS, 0), Handler)
+        if tls:
+            self.socket = tls.wrap_socket(self.socket, server_side=True)
         self.port = self.socket.getsockname()[1]
         self.manual, self.connections = collections.defaultdict(queue.Queue), []
         threading.Thread(target=self.serve_forever, args=[0.02], daemon=True).start()

@@ -174,7 +174,7 @@ class KubectlTests(unittest.TestCase):
             self.running(f"app={name}", 1)
             self.kubectl("delete", "deployment", name, f"--cascade={cascade}", timeout=90)
             if cascade == "orphan":
-                time.sleep(1)
+                # kubectl has waited for the Deployment, which goes after its dependents are free.
                 sets = self.cluster.get_json("rs", "-l", f"app={name}")["items"]
                 self.assertEqual(len(sets), 1)
                 self.assertNotIn("ownerReferences", sets[0]["metadata"])
@@ -222,7 +222,10 @@ spec: {replicaz: 1, selector: {matchLabels: {a: b}}, template: {metadata: {label
         before = {p["metadata"]["name"]: p["status"]["containerStatuses"][0]["containerID"]
                   for p in self.running("app=web", 2)}
         os.kill(self.cluster.pid("node-1"), 9)
-        time.sleep(2)
+        self.kubectl("run", "later", "--image=busybox", "--command", "--", "sleep", "1000")
+        # Only the next agent can start it.
+        self.running("run=later", 1)
+        self.kubectl("delete", "pod", "later", "--grace-period=1")
         after = {p["metadata"]["name"]: p["status"]["containerStatuses"][0]["containerID"]
                  for p in self.running("app=web", 2)}
         self.assertEqual(before, after)

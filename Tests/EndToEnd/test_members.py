@@ -8,6 +8,9 @@ import unittest
 
 from cluster import MARTLET, Cluster, wait_for
 
+# A handover must end within one election timeout.
+RUN_ALONE = True
+
 
 def members(cluster, **options):
     out = cluster.etcdctl("member", "list", "-w", "json", **options).out

@@ -1,12 +1,13 @@
 """More than three replicas can do, in control groups of 512 MB: none is killed for its memory, and no
 lease ends that is kept alive meanwhile."""
 
+import contextlib
 import multiprocessing
 import re
 import sys
 import unittest
 
-from cluster import ROOT, run
+from cluster import BENCH_ENVIRONMENT, ROOT, run, wait_for
 from wire import Broken, Connection, field, put
 
 sys.path.insert(0, str(ROOT / "tools" / "benchmarks"))
@@ -15,6 +16,19 @@ from bench_store import KV, everything  # noqa: E402
 
 # Saturates CPU and memory.
 RUN_ALONE = True
+# "grpc-status: 8", which is "too many requests", as a new connection compresses it.
+EXHAUSTED = bytes.fromhex("889acac8b21234da8f0138")
+
+
+def listed_bytes(port, request):
+    """The size of the answer, or None if the member has no room for it now."""
+    with contextlib.closing(Connection(port)) as connection:
+        try:
+            return connection.call(KV + "Range", request)
+        except Broken:
+            if EXHAUSTED in connection.headers:
+                return None
+            raise
 
 
 class MemoryTests(unittest.TestCase):
@@ -25,7 +39,8 @@ class MemoryTests(unittest.TestCase):
 
     def flood(self):
         """How many leases lived, quiet and under the flood; no flood may kill a member."""
-        report = run([f"{ROOT}/tools/bench", "flood", "--seconds", "12"], timeout=300).out
+        report = run([f"{ROOT}/tools/bench", "flood", "--seconds", "12"], timeout=300,
+                     env=BENCH_ENVIRONMENT).out
         print(f"\n{report}", end="", flush=True)
         self.assertEqual(len(re.findall(r"^member \d: lives", report, re.M)), 3, report)
         self.assertNotIn("BROKE OFF", report)
@@ -59,9 +74,10 @@ class MemoryTests(unittest.TestCase):
             self.assertEqual([group.killed() for group in groups], [0, 0, 0])
             for port, (_, _, _, _, taken) in zip(ports, counts):
                 self.assertGreater(taken, 0)
-                connection = Connection(port)
-                self.assertGreater(connection.call(KV + "Range", newest_first), 60_000_000)
-                connection.close()
+                # The lists that the flood abandoned hold their room until a reader gets to them.
+                size = wait_for("room for a list", lambda: listed_bytes(port, newest_first))
+                self.assertGreater(size, 60_000_000)
+            self.assertEqual([group.killed() for group in groups], [0, 0, 0])
 
     def test_a_transaction_that_reads_everything_kills_nobody(self):
         """Ten times 60 MB: what only reads is answered, what writes as well is refused; through every

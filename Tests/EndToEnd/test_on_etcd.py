@@ -64,8 +64,8 @@ class EtcdTroubleTests(unittest.TestCase):
     """Members that die, and what is said when etcd is not there."""
 
     def setUp(self):
-        self.etcd = Etcd(flags=["--heartbeat-interval", "50", "--election-timeout", "500"],
-                         folder=DEBIAN)
+        self.etcd = Etcd(flags=["--heartbeat-interval", "50", "--election-timeout", "500",
+                                "--pre-vote"], folder=DEBIAN)
         self.addCleanup(self.etcd.close)
         self.cluster = Cluster(
             nodes=1, replicas=1, flags=["--store-compaction-interval", "2s"], etcd=self.etcd)

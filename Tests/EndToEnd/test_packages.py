@@ -25,9 +25,11 @@ DEBIAN = {
 class Up(unittest.TestCase):
     def setUp(self):
         self.world = pathlib.Path(self.enterContext(tempfile.TemporaryDirectory()))
-        for name in "tools/shell", "bin", "Sources", ".build/release":
+        for name in ("tools/shell", "tools/building", "tools/programs/martlet-dump", "bin",
+                     "Sources", ".build/release", ".build/optimized/release"):
             (self.world / name).mkdir(parents=True)
-        for name in "tools/up", "tools/packages", "tools/shell/installers", "Package.swift":
+        for name in ("tools/up", "tools/packages", "tools/shell/installers", "Package.swift",
+                     "tools/building/is-quick"):
             shutil.copy(ROOT / name, self.world / name)
         # The host's own programs must not be found in its administration folders either.
         packages = self.world / "tools/packages"
@@ -36,6 +38,7 @@ class Up(unittest.TestCase):
             os.symlink(shutil.which(name), self.world / "bin" / name)
         self.commands({"swift": "", "kubectl": "", "id": "echo 0"})
         self.commands({"martlet-shim": "", "martlet": 'echo "started $*"'}, ".build/release")
+        self.commands({"build": 'echo "built $*"'}, "tools")
         (self.world / "installed").write_text("dpkg\nliblmdb-dev\n")
         (self.world / "conflicts").write_text("")
 
@@ -61,6 +64,23 @@ class Up(unittest.TestCase):
         self.assertIn("started up --runtime containerd", self.up("--runtime", "containerd").out)
         self.assertLessEqual({"busybox-static", "containerd", "libre2-dev"}, self.installations())
         self.assertNotIn("liblmdb-dev", self.installations())
+
+    def test_each_profile_runs_its_own_program(self):
+        """tools/up --optimized"""
+        self.commands(DEBIAN)
+        self.commands({"martlet": "# quick build with assertions"}, ".build/release")
+        self.commands({"martlet-shim": "", "martlet": 'echo "fast $*"'}, ".build/optimized/release")
+        self.assertRegex(self.up().out, "(?s)built --target .*this is a quick build")
+        out = self.up("--nodes", "2", "--optimized").out
+        self.assertRegex(out, "(?s)built --optimized .*fast up --nodes 2\n")
+        self.assertNotIn("quick", out)
+
+    def test_only_a_changed_source_causes_a_build(self):
+        self.commands(DEBIAN)
+        self.assertIn("built ", self.up().out)
+        self.assertNotIn("built ", self.up().out)
+        (self.world / "Sources/New.swift").touch()
+        self.assertIn("built ", self.up().out)
 
     def test_conflicting_packages_stay(self):
         self.commands({**DEBIAN, "busybox": "# /lib/ld-linux.so", "containerd": "", "runc": ""})

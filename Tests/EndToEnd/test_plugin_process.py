@@ -1,5 +1,6 @@
 """Controllers and the scheduler run in a supervised child of a server."""
 
+import contextlib
 import os
 import pathlib
 import signal
@@ -64,7 +65,12 @@ class PluginProcessTests(unittest.TestCase):
         self.start()
         self.deploy("first")
         wait_for("a server without a child", lambda: len(self.children()) < 3)
+
+        def send(pid, number):
+            # The child of a second standby may be ending too.
+            with contextlib.suppress(ProcessLookupError):
+                os.kill(pid, number)
         for pid in self.children().values():
-            os.kill(pid, signal.SIGSTOP)
-            self.addCleanup(os.kill, pid, signal.SIGCONT)
+            send(pid, signal.SIGSTOP)
+            self.addCleanup(send, pid, signal.SIGCONT)
         self.deploy("second")

@@ -1,11 +1,14 @@
 """The commands, flags, defaults, routes, ports and declarations of a release stay as they were."""
 
+import hashlib
 import pathlib
 import unittest
 
 import promises
 
 RECORDS = sorted((pathlib.Path(__file__).parent / "releases").glob("*.txt"))
+FROZEN = {"0.3": "40f9d92c24ff391d7d5f7d833cd50d0cef705d2edf30d90822879d25567a7322",
+          "0.4": "7cf5c62ca427aed600f105289a6cebcc21c44642243a5256bf83d1ece9331905"}
 COMMAND_KINDS = {"command", "option", "flag", "positional", "default", "value"}
 
 
@@ -18,6 +21,10 @@ class PromiseTests(unittest.TestCase):
             recorded = set(record.read_text().splitlines())
             self.assertLessEqual(kinds, {line.split()[0] for line in recorded})
             self.assertEqual(promises.broken(recorded, present, kinds), [], record.stem)
+
+    def test_the_list_of_a_release_never_changes(self):
+        self.assertEqual({record.stem: hashlib.sha256(record.read_bytes()).hexdigest()
+                          for record in RECORDS}, FROZEN)
 
     def test_commands_flags_and_defaults(self):
         self.check(promises.commands(with_hidden=True), COMMAND_KINDS)

@@ -12,23 +12,22 @@ import unittest
 from cluster import BINARIES, ETCDCTL, KUBECTL, MARTLET, ROOT, Cluster, free_ports, is_gone, run, \
     wait_for
 from etcd import WHEEL, Etcd
+from images import require_containerd
 
 # Lines that this test does not run: why, and what stands where that shows it.
 NOT_RUN = {
-    "tools/test # everything CI runs":
-        ("runs this test", "tools/test", "Tests/EndToEnd/run.py"),
+    "tools/test # lint, unit tests and everything on this page":
+        ("runs this test", "tools/testing/plan", "readme_modules=(test_readme "),
     "apt-get install -y etcd-client # etcdctl, if not installed":
         ("changes the machine; tools/test does it", "tools/clients", " etcd-client "),
     "tools/build --product raft-fuzz":
-        ("CI has just built it", "Package.swift", '.executable(name: "raft-fuzz"'),
+        ("CI has just built it", "Package.swift", '"fuzz/raft-fuzz"'),
     "tools/build --product cluster-fuzz":
-        ("CI has just built it", "Package.swift", '.executable(name: "cluster-fuzz"'),
+        ("CI has just built it", "Package.swift", '"fuzz/cluster-fuzz"'),
     "apt-get install -y nghttp2-client":
         ("changes the machine", "tools/benchmarks/bench_etcd.py", "apt-get install nghttp2-client"),
     "export MARTLET_TEST_ETCD_FOLDER=/folder/with/etcd-3.6 # etcd and etcdctl; otherwise 3.5.1":
-        ("names a folder of the reader's", "tools/clients", "MARTLET_TEST_ETCD_FOLDER"),
-    "tools/build --product store-bench":
-        ("CI has just built it", "Package.swift", '.executable(name: "store-bench"'),
+        ("names a folder of the reader's", "tools/shell/linters", "MARTLET_TEST_ETCD_FOLDER"),
     "tools/bench store --rounds 5 --milliseconds 1500":
         ("takes long, and asks for an idle machine", "docs/performance/store.md",
          "`tools/bench store --rounds 5 --milliseconds 1500 "),
@@ -78,7 +77,8 @@ ANSWERS = {
     "martlet-dump .martlet/replica-1 keys /registry/": r"^REVISION .* /registry/namespaces/default$",
     "martlet-dump .martlet/replica-1 get /registry/namespaces/default": '"kind": "Namespace"',
     "martlet-dump .martlet/replica-1 history /registry/minions/node-1": r"^REVISION .*^ +\d+ +put ",
-    "martlet-dump .martlet/replica-1 log --type commit --limit 20": "(commit put /.*){20}",
+    # Atomic, because backtracking over twenty repetitions takes minutes.
+    "martlet-dump .martlet/replica-1 log --type commit --limit 20": r"\A(?>.*?commit put /){20}",
     "martlet-dump .martlet/replica-1 log --key greeting": r"(put greeting \(5 bytes\).*){2}",
     "martlet-dump .martlet/replica-1 diff 2 20": r"^\d+ added, \d+ changed, \d+ removed$",
     "martlet-dump .martlet/replica-1 hash # equal on replicas that agree":
@@ -132,6 +132,7 @@ IN_SENTENCES = {
     "martlet start": "Tests/EndToEnd/test_first_minute.py",
     "martlet status": "Tests/EndToEnd/test_first_minute.py",
     "martlet backup": "docs/runbooks/restore-cluster.md",
+    "tools/up --optimized": "Tests/EndToEnd/test_packages.py",
     "tools/package": "Tests/EndToEnd/test_tarball.py",
     "tools/up": "test_0_up",
     "tools/up --help": "test_1_flags",
@@ -205,7 +206,8 @@ class BlockTests(unittest.TestCase):
             self.assertIn(words, text_of(file), line)
         # `martlet up` takes the place of tools/up, which would look whether sources are newer.
         script = text_of("tools/up")
-        self.assertIn("\nbinary=.build/release/martlet\n", script)
+        self.assertIn("\nfolder=.build/release ", script)
+        self.assertIn("\nbinary=$folder/martlet\n", script)
         self.assertTrue(script.endswith('\nexec "$binary" up "$@"\n'))
 
     def test_commands_in_sentences(self):
@@ -226,6 +228,7 @@ class ReadmeTests(unittest.TestCase):
 
     @classmethod
     def setUpClass(cls):
+        require_containerd()
         cls.folder = tempfile.mkdtemp(prefix="martlet-e2e-")
         cls.addClassCleanup(shutil.rmtree, cls.folder, ignore_errors=True)
         os.makedirs(cls.folder + "/.build")
@@ -290,8 +293,9 @@ class ReadmeTests(unittest.TestCase):
         return text
 
     def bash(self, line):
+        # The simulators compute for half a minute, on cores that other modules share.
         return run(["bash", "-c", self.session + line], check=False, input="", cwd=self.folder,
-                   env=self.environment)
+                   env=self.environment, timeout=300 if "-fuzz " in line else 60)
 
     def start(self, line, pattern):
         """What goes on running in a terminal of its own."""

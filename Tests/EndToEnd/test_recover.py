@@ -90,6 +90,9 @@ class RecoverTests(unittest.TestCase):
         cls.made.up()
         for number in range(20):
             cls.made.store("put", f"/k/{number % 5}", f"value-{number}")
+        for number in (1, 2, 3):
+            wait_for("every replica has the last write",
+                     lambda number=number: cls.made.etcdctl("get", "/k/4", number=number))
         cls.made.stop()
         cls.state = state(cls.made.directory + "/replica-1")
 

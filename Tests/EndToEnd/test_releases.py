@@ -112,3 +112,7 @@ class Release03Tests(ReleaseChecks, unittest.TestCase):
         row = (FOLDER / "volume.txt").read_text()
         wait_for("the pod reads its volume", lambda: cluster.kubectl("logs", "db-0").out == row)
         self.assertEqual(cluster.get_json("hat", "top")["spec"], {"replicas": 7})
+
+
+class Release04Tests(Release03Tests):
+    release = "0.4"

@@ -152,9 +152,8 @@ class RouteChanges(unittest.TestCase):
         strict = ssl.create_default_context(ssl.Purpose.CLIENT_AUTH, cafile=self.authority[0])
         strict.verify_mode = ssl.CERT_REQUIRED
         strict.load_cert_chain(*self.pair)
-        backend = Backend()
+        backend = Backend(strict)
         self.addCleanup(backend.kill)
-        backend.socket = strict.wrap_socket(backend.socket, server_side=True)
         self.cluster.apply(*service("strict", [backend.port]))
         port = free_ports(1)
 

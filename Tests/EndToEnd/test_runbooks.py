@@ -139,6 +139,7 @@ class RunbookTests(unittest.TestCase):
 
     def test_a_lost_quorum(self):
         self.begin()
+        wait_for("the survivor has it", lambda: self.cluster.etcdctl("get", "/some/key", number=2))
         self.cluster.stop()
         for number in (1, 3):
             shutil.rmtree(f"{self.cluster.directory}/replica-{number}")

@@ -40,7 +40,10 @@ class CuttingProxy:
         passed = 0
         while True:
             for one in select.select([client, server], [], [])[0]:
-                data = one.recv(65536)
+                try:
+                    data = one.recv(65536)
+                except ConnectionResetError:
+                    data = b""
                 passed += len(data)
                 self.carried += len(data)
                 if self.holds_after is not None and passed > self.holds_after:
@@ -226,6 +229,7 @@ class ScheduleTests(unittest.TestCase):
             beyond = self.restore(folder, cluster.scratch + "/beyond", "--to-revision", "99999")
             self.assertEqual(beyond.code, 1)
             self.assertFalse(os.path.exists(cluster.scratch + "/beyond"))
+            wait_for("the survivor has it", lambda: cluster.etcdctl("get", "/a/1", number=2))
             cluster.stop()
             self.lose_two(cluster, known[-1])
         finally:

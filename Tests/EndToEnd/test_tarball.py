@@ -42,7 +42,7 @@ class TarballTests(unittest.TestCase):
             cls.enterClassContext(tempfile.TemporaryDirectory(prefix="martlet-e2e-")))
         _, tarball, image = run(
             [f"{ROOT}/tools/package", "--fast", "--only", "tarball", "--only", "image",
-             "--binaries", str(BINARIES), "--output", str(cls.folder)],
+             "--allow-quick", "--binaries", str(BINARIES), "--output", str(cls.folder)],
             timeout=EXTRA_SECONDS).out.splitlines()[-3:]
         run(["sha256sum", "-c", "SHA256SUMS"], cwd=cls.folder)
         for archive in tarball, image:

@@ -35,6 +35,9 @@ class JoinedWitness(unittest.TestCase):
             left.kubectl("create", "configmap", f"without-{lost.name}")
             lost.connect(True)
             whole()
+            for host in (s1, s2):
+                wait_for("a write through each server", lambda host=host, lost=lost: host.kubectl(
+                    "label", "--overwrite", "configmap", f"without-{lost.name}", f"by={host.name}"))
         self.assertEqual(s2.kubectl("get", "configmaps", "-oname").out.count("without-"), 3)
 
         # Martlet's commands on a server that hears no peer turn to the other one.

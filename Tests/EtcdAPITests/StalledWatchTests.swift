@@ -65,16 +65,19 @@ struct StalledWatchTests {
         func consumed(_ count: Int) {}
         func respond(status: Int, headers: HTTPHeaders, body: ByteBuffer?, trailers: HTTPHeaders) {}
 
-        /// What was sent, message by message.
+        /// What was sent since the last call, message by message.
         func responses() throws -> [WatchStreamResponse] {
-            var rest = state.withLock { $0.sent }[...]
+            let sent = state.withLock { $0.sent }
+            var rest = sent[...]
             var found: [WatchStreamResponse] = []
             while rest.count >= 5 {
                 let length = rest.dropFirst().prefix(4).reduce(0) { $0 << 8 | Int($1) }
+                guard rest.count >= 5 + length else { break }
                 found.append(
                     try WatchStreamResponse(protobuf: Bytes(rest.dropFirst(5).prefix(length))))
                 rest = rest.dropFirst(5 + length)
             }
+            state.withLock { $0.sent.removeFirst(sent.count - rest.count) }
             return found
         }
     }
@@ -111,15 +114,18 @@ struct StalledWatchTests {
             last = stream.bufferedBytes
             try await Task.sleep(for: .milliseconds(100))
         }
-        while try stream.responses().reduce(0, { $0 + $1.events.count }) < 400 * watchers {
+        var responses: [WatchStreamResponse] = []
+        while responses.reduce(0, { $0 + $1.events.count }) < 400 * watchers {
+            responses += try stream.responses()
             stream.takeAll()
             try await Task.sleep(for: .milliseconds(1))
         }
         // The mark under which it is filled, and one round of pulls of at least 2 KiB or an event.
-        let round = max(32 * 1024, watchers * (2 * 1024 + 1_100))
+        // One watcher may have fallen behind, and send a whole batch while the others' pulls wait.
+        let round = 32 * 1024 + (watchers - 1) * (2 * 1024 + 1_100)
         #expect(stream.most <= HTTPLimits.streamLowWaterBytes + round)
         for watchID in 0..<Int64(watchers) {
-            let events = try stream.responses().filter { $0.watchID == watchID }.flatMap(\.events)
+            let events = responses.filter { $0.watchID == watchID }.flatMap(\.events)
             #expect(events.map(\.keyValue.modRevision) == (2...401).map { Int64($0) })
         }
         store.close()

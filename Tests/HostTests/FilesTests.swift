@@ -51,7 +51,9 @@ import Testing
         #expect(throws: FileError.self) { try Files.readTextIfPresent(root + "/folder") }
     }
 
-    @Test(.enabled(if: (try? HostProgram.runBlocking("id", ["-u"]))?.outputText == "0\n"))
+    @Test(
+        .enabled(
+            if: (try? HostProgram.runBlocking("id", ["-u"]))?.outputText == "0\n", "needs root"))
     func `Removal stops at a mount point`() throws {
         let root = String(try HostProgram.runBlocking("mktemp", ["-d"]).outputText.dropLast())
         defer { Files.remove(root) }

@@ -1,13 +1,14 @@
 import Basics
 import Store
 
-/// MVCC in the dumbest way: every change ever, and reads that look at all of them.
+/// MVCC in the dumbest way: every change ever, each with the whole state after it.
 struct Model {
     struct Change {
         var revision: Int64
         /// End of the commit that it belongs to.
         var commitEnd: Int64
         var event: Event
+        var stateAfter: [Bytes: KeyValue]
     }
 
     var changes: [Change] = []
@@ -22,12 +23,7 @@ struct Model {
     }
 
     private func state(upTo revision: Int64) -> [Bytes: KeyValue] {
-        var state: [Bytes: KeyValue] = [:]
-        for change in changes where change.revision <= revision {
-            let key = change.event.keyValue.key
-            state[key] = change.event.kind == .put ? change.event.keyValue : nil
-        }
-        return state
+        changes.last { $0.revision <= revision }?.stateAfter ?? [:]
     }
 
     func sorted(_ state: [Bytes: KeyValue], _ range: KeyRange) -> [KeyValue] {
@@ -148,10 +144,12 @@ struct Model {
             .first { $0.event.keyValue.key == new.key }
         var previous = if let earlier { earlier.event.previous } else { old }
         if kind == .put, new.createRevision == new.modRevision { previous = nil }
+        var state = changes.last?.stateAfter ?? [:]
+        state[new.key] = kind == .put ? new : nil
         changes.append(
             Change(
                 revision: new.modRevision, commitEnd: end,
-                event: Event(kind: kind, keyValue: new, previous: previous)))
+                event: Event(kind: kind, keyValue: new, previous: previous), stateAfter: state))
     }
 
     func deletion(_ key: Bytes, _ revision: Int64) -> KeyValue {

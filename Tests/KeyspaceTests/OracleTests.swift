@@ -82,7 +82,14 @@ private final class Follower: Sendable {
 
 @Suite struct OracleTests {
     /// What a command answered, as something that can be compared.
-    private static func text(_ result: CommandResult) -> String { "\(result)" }
+    private static func expect(_ result: CommandResult, _ expected: CommandResult, step: Int) {
+        // Printing long keys takes much longer than comparing them.
+        if case .transaction(let found) = result, case .transaction(let wanted) = expected {
+            #expect(found == wanted, "step \(step)")
+        } else {
+            #expect("\(result)" == "\(expected)", "step \(step)")
+        }
+    }
 
     private static func expected(_ command: Command, _ model: inout Model) -> CommandResult {
         switch command {
@@ -128,15 +135,19 @@ private final class Follower: Sendable {
         var index: UInt64 = 0
         for step in 0..<120 {
             var batch: [AppliedEntry] = []
-            var expected: [String] = []
+            var expected: [CommandResult] = []
             for _ in 0...operations.random.below(4) {
                 let command = operations.command(model)
                 #expect(try Command(decoding: command.encode()) == command)
                 index += 1
                 batch.append(AppliedEntry(index: index, term: 1, command: command))
-                expected.append(Self.text(Self.expected(command, &model)))
+                expected.append(Self.expected(command, &model))
             }
-            #expect(try keyspace.apply(batch).map(Self.text) == expected, "step \(step)")
+            let results = try keyspace.apply(batch)
+            #expect(results.count == expected.count)
+            for (result, wanted) in zip(results, expected) {
+                Self.expect(result, wanted, step: step)
+            }
             try keyspace.packStep()
             for _ in 0..<3 {
                 let request = operations.rangeRequest(model)

@@ -11,7 +11,6 @@ import PodRuntime
 import Store
 import Testing
 import Views
-import WireMessages
 
 /// What a CSI driver is told for each call of the core.
 @Suite(.timeLimit(.minutes(2))) struct CSITests {

@@ -6,7 +6,6 @@ import HTTP
 import Host
 import PodRuntime
 import Testing
-import WireMessages
 
 @Suite(.timeLimit(.minutes(2))) struct DriverClientTests {
     private struct Handler: DriverHandler {

@@ -7,7 +7,6 @@ import Host
 import NIOPosix
 import PodRuntime
 import Testing
-import WireMessages
 
 /// A node's folder and threads, and a driver that serves a socket in it.
 final class DriverFixture: Sendable {

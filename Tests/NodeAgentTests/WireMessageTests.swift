@@ -3,7 +3,6 @@ import CRIClient
 import Documents
 import DriverClient
 import Testing
-import WireMessages
 
 struct WireMessageTests {
     /// As protoc encodes `config`.

@@ -10,7 +10,7 @@ import Testing
     }
 
     @Test(
-        .enabled(if: Golden.fullSet != nil),
+        .enabled(if: Golden.fullSet != nil, "MARTLET_TEST_GOLDEN_FOLDER is not set"),
         arguments: Kinds.served.filter { $0 != .apiService && $0 != .customResourceDefinition })
     func everyServedKindRoundTrips(kind: ResourceKind) throws {
         let group: String = kind.group.isEmpty ? "core" : kind.group

@@ -211,9 +211,10 @@ import Testing
             return false
         }
         for index in 0..<2 {
+            // The read waits until this replica has applied the alarm.
+            #expect(try await cluster.mustGet(index, "a") == "1")
             #expect(
                 cluster[index].status.alarms == [ClusterAlarm(memberID: 0, kind: .corrupt)])
-            #expect(try await cluster.mustGet(index, "a") == "1")
         }
         #expect(notices.withLock { $0.contains { $0.contains("the correct state is unknown") } })
         #expect(cluster.failures.withLock { $0.isEmpty })

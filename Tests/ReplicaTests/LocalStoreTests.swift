@@ -1,4 +1,5 @@
 import Basics
+import Glibc
 import LocalStore
 import Replica
 import ReplicaCore
@@ -60,7 +61,9 @@ import Testing
                 try? await cluster.range(index, RangeRequest(.key(key))).get()
             }
             // Not the values themselves: a difference would print megabytes.
-            let isSame = found.keyValues.first?.value == value
+            let stored = found.keyValues.first?.value ?? []
+            let isSame =
+                unsafe stored.count == value.count && memcmp(stored, value, value.count) == 0
             #expect(isSame)
         }
         try await cluster.end()

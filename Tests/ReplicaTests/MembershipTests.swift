@@ -188,7 +188,7 @@ import WriteAheadLog
         let down = (leader + 1) % 3
         let third = cluster[(leader + 2) % 3].status.memberID
         let gone = cluster[down].status.memberID
-        #expect(cluster.isConnected(leader, to: gone))
+        try await eventually("the link") { cluster.isConnected(leader, to: gone) }
         cluster.stop(down)
         // A change that begins before the leader has noticed waits for who is down.
         try await eventually("the leader notices") {

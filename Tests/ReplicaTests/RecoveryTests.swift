@@ -401,7 +401,7 @@ import WriteAheadLog
             configuration.members[0].peerPort = cluster.members[0].peerPort
         }
         do throws(ReplicaFailure) {
-            try other.start(0)
+            try Replica.start(other.configuration(of: 0)).stop()
             Issue.record("started")
         } catch {
             #expect(error.description.contains("\(cluster.members[0].peerPort)"))

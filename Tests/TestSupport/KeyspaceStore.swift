@@ -92,7 +92,7 @@ public final class KeyspaceStore: Store {
         keyspace.whenRemoved(to: revision, done)
     }
 
-    func apply(_ command: Command) -> CommandResult {
+    public func apply(_ command: Command) -> CommandResult {
         writer.withLock { writer in
             writer.index += 1
             let entry = AppliedEntry(index: writer.index, term: 2, command: command)
@@ -255,21 +255,23 @@ public final class KeyspaceStore: Store {
         done(.success(()))
     }
 
-    final class Watch: WatchStream {
+    public final class Watch: WatchStream {
         private let watch: KeyspaceWatch
 
-        init(_ watch: KeyspaceWatch) {
+        public init(_ watch: KeyspaceWatch) {
             self.watch = watch
         }
 
-        func next(
+        public func next(
             bytesMax: Int, _ done: @escaping @Sendable (Result<WatchBatch, StoreError>) -> Void
         ) {
             watch.next(bytesMax: bytesMax, done)
         }
 
-        func eventsAtHand(bytesMax: Int) -> WatchBatch? { watch.eventsAtHand(bytesMax: bytesMax) }
-        func requestProgress() { watch.requestProgress() }
-        func cancel() { watch.cancel() }
+        public func eventsAtHand(bytesMax: Int) -> WatchBatch? {
+            watch.eventsAtHand(bytesMax: bytesMax)
+        }
+        public func requestProgress() { watch.requestProgress() }
+        public func cancel() { watch.cancel() }
     }
 }

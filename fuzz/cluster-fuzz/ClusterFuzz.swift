@@ -1,8 +1,8 @@
 import ArgumentParser
 import Basics
-import ClusterMutants
 import ClusterSimulator
 import Glibc
+import Objects
 import Rewinding
 
 /// Runs seeds of the cluster simulator in worker processes.

@@ -251,7 +251,7 @@ def plan_of(section, arguments):
 def run(arguments):
     for product in ("martlet", "store-bench"):
         if not (BINARIES / product).exists():
-            sys.exit(f"first: tools/build --product {product}")
+            sys.exit(f"first: tools/build --optimized --product {product}")
     if not shutil.which("h2load"):
         sys.exit("h2load is missing: apt-get install nghttp2-client")
     if arguments.record and arguments.scale != 1:

@@ -17,9 +17,7 @@ import time
 ROOT = pathlib.Path(__file__).resolve().parents[2]
 sys.path.insert(0, str(ROOT / "Tests" / "EndToEnd"))
 from bench_store import cpu_seconds  # noqa: E402
-from cluster import free_ports  # noqa: E402
-
-BINARIES = ROOT / ".build" / "release"
+from cluster import BINARIES, free_ports  # noqa: E402
 
 
 def wheel():

@@ -69,7 +69,7 @@ def main(arguments: list[str]) -> int:
     parser.add_argument("--in-flight", type=int, choices=range(2, 1001), metavar="N", default=64)
     options = parser.parse_args(arguments)
     if not os.path.exists(LOAD):
-        parser.error("first: tools/build --product store-bench")
+        parser.error("first: tools/build --optimized --product store-bench")
     with contextlib.closing(Members()) as members:
         members.start_all()
         first = header(members, 1)["revision"]

@@ -94,7 +94,7 @@ def main(arguments: list[str]) -> int:
     most = resource.getrlimit(resource.RLIMIT_NOFILE)[1]
     resource.setrlimit(resource.RLIMIT_NOFILE, (most, most))
     if set(options.rows) & set(CAPACITY_ROWS) and not NODE_LOAD.exists():
-        parser.error("first: tools/build --product node-load")
+        parser.error("first: tools/build --optimized --product node-load")
     if "full" in options.rows and most < (needed := 3 * options.nodes + 200):
         parser.error(f"{options.nodes} nodes need {needed} open files; the hard limit is {most}")
     compares = not options.martlet_only and set(options.rows) & set(RATE_ROWS)

@@ -1,6 +1,8 @@
 """Finds the files to check and their languages."""
 
 import subprocess
+import sys
+import tempfile
 from pathlib import Path
 
 SUFFIXES = {".py": "python", ".sh": "shell", ".c": "c", ".swift": "swift", ".md": "markdown",
@@ -9,13 +11,16 @@ SUFFIXES = {".py": "python", ".sh": "shell", ".c": "c", ".swift": "swift", ".md"
 
 def project_files() -> list[Path]:
     """Tracked and untracked files below the current directory, without build products."""
+    listing = ["ls-files", "-z", "--cached", "--others", "--exclude-standard"]
     if Path(".git").exists():
-        names = subprocess.check_output(
-            ["git", "ls-files", "-z", "--cached", "--others", "--exclude-standard"], text=True)
-        paths = {Path(name) for name in names.split("\0")}
+        names = subprocess.check_output(["git", *listing], text=True)
     else:
-        paths = {path for path in Path().rglob("*")
-                 if not any(part.startswith((".build", ".martlet")) for part in path.parts)}
+        # In an unpacked archive, an empty repository lets git apply the .gitignore files.
+        with tempfile.TemporaryDirectory() as empty:
+            subprocess.run(["git", "init", "--quiet", "--bare", empty], check=True)
+            names = subprocess.check_output(
+                ["git", "--git-dir", empty, "--work-tree", ".", *listing], text=True)
+    paths = {Path(name) for name in names.split("\0")}
     return sorted(path for path in paths if path.is_file() and not path.is_symlink())
 
 
@@ -35,3 +40,7 @@ def language(path: Path) -> str | None:
     if first.startswith(b"#!") and b"python" in first:
         return "python"
     return "shell" if first.startswith((b"#!", b"# shellcheck")) and b"sh" in first else None
+
+
+if __name__ == "__main__":
+    sys.stdout.write("".join(f"{path}\0" for path in project_files() if path.match(sys.argv[1])))

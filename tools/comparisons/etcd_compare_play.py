@@ -15,7 +15,7 @@ import time
 from etcd_compare_alike import readable
 
 ROOT = pathlib.Path(__file__).resolve().parents[2]
-MARTLET = ROOT / ".build" / "release" / "martlet"
+MARTLET = pathlib.Path(os.environ.get("MARTLET_TEST_BINARIES", ROOT / ".build/release")) / "martlet"
 WHEEL = os.environ.get("MARTLET_TEST_ETCD_FOLDER")
 
 

@@ -1,4 +1,4 @@
-"""Prints assembly for the table of built-in files that Sources/Support/CBuiltIn reads.
+"""Prints assembly for the table of built-in files that cbuiltin.c reads.
 
 usage: python3 tools/packaging/embed.py FOLDER
 """

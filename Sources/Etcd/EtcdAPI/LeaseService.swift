@@ -146,7 +146,7 @@ private final class KeepAliveReceiver: GRPCMessageReceiver, @unchecked Sendable 
     }
 
     func receive(_ message: Bytes) {
-        assert(stream.eventLoop.inEventLoop)
+        assertOwner(stream.eventLoop.inEventLoop)
         guard !isFinished else { return }
         let request: LeaseRequest
         do throws(DecodingFailure) {
@@ -176,7 +176,7 @@ private final class KeepAliveReceiver: GRPCMessageReceiver, @unchecked Sendable 
         _ result: Result<LeaseStatus, StoreError>, id: Int64, _ header: ResponseHeader,
         _ number: Int
     ) {
-        assert(stream.eventLoop.inEventLoop)
+        assertOwner(stream.eventLoop.inEventLoop)
         guard !isFinished else { return }
         answers[offset: number - sent] = result.map(\.grantedTTLSeconds).flatMapError { error in
             // A lease that is gone answers a TTL of 0.
@@ -205,13 +205,13 @@ private final class KeepAliveReceiver: GRPCMessageReceiver, @unchecked Sendable 
     }
 
     func receiveEnd() {
-        assert(stream.eventLoop.inEventLoop)
+        assertOwner(stream.eventLoop.inEventLoop)
         isOver = true
         if answers.isEmpty { finish(.ok) }
     }
 
     func cancelled() {
-        assert(stream.eventLoop.inEventLoop)
+        assertOwner(stream.eventLoop.inEventLoop)
         isFinished = true
     }
 

@@ -101,7 +101,7 @@ final class WatchConnection: GRPCMessageReceiver, @unchecked Sendable {
     }
 
     func receive(_ message: Bytes) {
-        assert(stream.eventLoop.inEventLoop)
+        assertOwner(stream.eventLoop.inEventLoop)
         guard !isOver else { return }
         // Each has an answer, which a client that takes none would pile up.
         unreadAnswers = stream.isDrained && turns.isEmpty ? 0 : unreadAnswers + 1
@@ -121,7 +121,7 @@ final class WatchConnection: GRPCMessageReceiver, @unchecked Sendable {
     }
 
     private func takeTurns() {
-        assert(stream.eventLoop.inEventLoop)
+        assertOwner(stream.eventLoop.inEventLoop)
         while let turn = turns.first, let turn {
             turns.removeFirst()
             turnsTaken += 1
@@ -155,7 +155,7 @@ final class WatchConnection: GRPCMessageReceiver, @unchecked Sendable {
     }
 
     private func stop() {
-        assert(stream.eventLoop.inEventLoop)
+        assertOwner(stream.eventLoop.inEventLoop)
         isOver = true
         timer?.cancel()
         laterQuestion?.cancel()
@@ -309,7 +309,7 @@ final class WatchConnection: GRPCMessageReceiver, @unchecked Sendable {
 
     /// Lets the watchers that have waited longest send as much as all of them might have asked for.
     private func takeBlocked() {
-        assert(stream.eventLoop.inEventLoop)
+        assertOwner(stream.eventLoop.inEventLoop)
         var shares = blocked.count * Self.batchBytesMin
         let before = stream.bufferedBytes
         var left = stream.isDrained ? blocked.count : 0
@@ -329,7 +329,7 @@ final class WatchConnection: GRPCMessageReceiver, @unchecked Sendable {
     }
 
     private func deliver(_ watcher: Watcher, _ result: Result<WatchBatch, StoreError>) {
-        assert(stream.eventLoop.inEventLoop)
+        assertOwner(stream.eventLoop.inEventLoop)
         watcher.isPulling = false
         guard !isOver, watchers[watcher.id] === watcher else { return }
         switch result {
@@ -395,7 +395,7 @@ final class WatchConnection: GRPCMessageReceiver, @unchecked Sendable {
     ///
     /// - Parameter pause: Until they are asked again, if need be.
     private func askForProgress(_ pause: TimeAmount) {
-        assert(stream.eventLoop.inEventLoop)
+        assertOwner(stream.eventLoop.inEventLoop)
         laterQuestion?.cancel()
         // An earlier question that is still open answers this one too.
         guard progress == nil else { return }

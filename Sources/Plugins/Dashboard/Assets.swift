@@ -1,5 +1,4 @@
 import Basics
-import BuiltInFiles
 import Documents
 import Host
 

@@ -2,6 +2,7 @@ import Basics
 import Documents
 public import HTTP
 public import Identity
+import NIOPosix
 import Objects
 import Pipeline
 public import SignIn
@@ -76,9 +77,11 @@ public struct DashboardService: Sendable {
             }
             try requireFiles()
             let path = String(head.path.dropFirst("/dashboard/".count))
-            guard let file = Assets.file(path.isEmpty ? "index.html" : path) else {
-                throw APIError.unknownPath
+            // A pool, because anyone may ask for these files.
+            let file = try await NIOThreadPool.singleton.runIfActive {
+                Assets.file(path.isEmpty ? "index.html" : path)
             }
+            guard let file else { throw APIError.unknownPath }
             headers.set("content-type", file.type + "; charset=utf-8")
             writer.respond(status: 200, headers: headers, body: file.body)
         } catch {

@@ -1,6 +1,5 @@
 import ArgumentParser
 import Basics
-import ConfigFiles
 import Documents
 import Host
 import Objects

@@ -61,7 +61,11 @@ package struct ClusterHealth {
                 checks.append(await check("backup schedule") { try backupSchedule() })
             }
         }
-        return checks + [await check("certificates") { try certificates() }]
+        checks.append(await check("certificates") { try certificates() })
+        if let notice: String = BuildProfile.notice {
+            checks.append(Check(name: "build", isHealthy: true, detail: notice))
+        }
+        return checks
     }
 
     private func check(_ name: String, _ body: () async throws -> String) async -> Check {

@@ -1,6 +1,5 @@
 import Addresses
 import Basics
-import BuiltInFiles
 import CRI
 import Documents
 import GateCalls
@@ -125,14 +124,15 @@ package struct AgentProcess {
             MultiThreadedEventLoopGroup.singleton)
         await runtime.stopEverything(graceMilliseconds: 2_000)
         let own: String = directory.nodePath(node)
-        try NodeAgent.dropMounts(
-            directory: own, kubeletRoot: joined == nil ? own + "/kubelet" : "/var/lib/kubelet")
+        let root: String = joined == nil ? own + "/kubelet" : "/var/lib/kubelet"
+        try await onThread { try NodeAgent.dropMounts(directory: own, kubeletRoot: root) }
         await runtime.shutdown()
     }
 
     /// For a host that learns of its removal while it asks for the certificates to start with.
     private func leaveWithoutAgent() async {
-        do { try NodeAgent.forgetPods(directory: directory.nodePath(node)) } catch {
+        let own: String = directory.nodePath(node)
+        do { try await onThread { try NodeAgent.forgetPods(directory: own) } } catch {
             log.warning("cannot forget the saved pods: \(error)")
         }
         do {

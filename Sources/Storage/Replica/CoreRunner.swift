@@ -121,7 +121,7 @@ final class CoreRunner: @unchecked Sendable {
     }
 
     private func runOnLoop(after rounds: Int = 0) {
-        assert(transport.loop.eventLoop.inEventLoop)
+        assertOwner(transport.loop.eventLoop.inEventLoop)
         inbox.takeWaiting(into: &batch)
         guard rounds < Self.loopRoundsMax, core.isShort(batch) else {
             return words.sendAlways(.returned)

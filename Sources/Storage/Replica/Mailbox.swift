@@ -74,7 +74,7 @@ import Glibc
 
     /// Whoever is woken needs the mutex: it is given back before.
     private func unlockAndWake(unless canWait: Bool = false) {
-        assert(isLocked)
+        assertOwner(isLocked)
         let wakes = !canWait && !items.isEmpty && waiters > woken
         if wakes { woken += 1 }
         // Every sender tries: one that puts its wake-ups off must not hold up the others.
@@ -124,7 +124,7 @@ import Glibc
 
     /// Waits once; false when the time is up.
     private func wait(until deadline: MonotonicTime?) -> Bool {
-        assert(isLocked)
+        assertOwner(isLocked)
         waiters += 1
         defer {
             waiters -= 1

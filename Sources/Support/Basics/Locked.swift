@@ -39,7 +39,8 @@ import Glibc
         _ body: (inout sending Value) throws(Failure) -> sending Result
     ) throws(Failure) -> sending Result {
         let result = unsafe pthread_mutex_lock(mutex)
-        assert(result == 0, "the calling thread holds this lock already")
+        // This fails if the calling thread holds the lock already.
+        assertOwner(result == 0)
         defer { unsafe pthread_mutex_unlock(mutex) }
         return unsafe try body(&value.pointee)
     }

@@ -1,3 +1,5 @@
+// These checks use `fatalError`, because optimized code drops the message of a `precondition`.
+
 #if DEBUG
     import Glibc
     import Synchronization
@@ -23,7 +25,18 @@
     }
 #endif
 
-/// Asserts that one thread makes every use of something. In a release build it is empty and does
+/// Traps unless the caller owns what it is about to use. Unlike `assert`, it also acts in the
+/// modules that a quick build optimizes. In an optimized build it does nothing.
+@inlinable @inline(__always)
+public func assertOwner(
+    _ isOwner: @autoclosure () -> Bool, file: StaticString = #fileID, line: UInt = #line
+) {
+    #if DEBUG
+        if !isOwner() { fatalError("not used by its owner", file: file, line: line) }
+    #endif
+}
+
+/// Asserts that one thread makes every use of something. In an optimized build it is empty and does
 /// nothing.
 public struct OwningThread: Sendable {
     #if DEBUG
@@ -36,13 +49,13 @@ public struct OwningThread: Sendable {
     @inlinable @inline(__always)
     public func assertCurrent(file: StaticString = #fileID, line: UInt = #line) {
         #if DEBUG
-            precondition(record.claim(), "not on the owning thread", file: file, line: line)
+            if !record.claim() { fatalError("not on the owning thread", file: file, line: line) }
         #endif
     }
 }
 
-/// Asserts that uses of something never overlap, whichever threads make them. It is no lock. In a
-/// release build it is empty and does nothing.
+/// Asserts that uses of something never overlap, whichever threads make them. It is no lock. In an
+/// optimized build it is empty and does nothing.
 public struct ExclusiveUse: Sendable {
     #if DEBUG
         @usableFromInline let record: ThreadRecord = ThreadRecord()
@@ -54,7 +67,7 @@ public struct ExclusiveUse: Sendable {
     @inlinable @inline(__always)
     public func begin(file: StaticString = #fileID, line: UInt = #line) {
         #if DEBUG
-            precondition(record.claim(), "used by two threads at once", file: file, line: line)
+            if !record.claim() { fatalError("used by two threads at once", file: file, line: line) }
         #endif
     }
 
@@ -71,7 +84,7 @@ public struct ExclusiveUse: Sendable {
     @inlinable @inline(__always)
     public func assertBegun(file: StaticString = #fileID, line: UInt = #line) {
         #if DEBUG
-            precondition(record.isCaller, "used without its lock", file: file, line: line)
+            if !record.isCaller { fatalError("used without its lock", file: file, line: line) }
         #endif
     }
 }

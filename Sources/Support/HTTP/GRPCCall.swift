@@ -42,7 +42,7 @@ final class GRPCCall: HTTPResponseReceiver, @unchecked Sendable {
     }
 
     func startTimer() {
-        assert(channel.eventLoop.inEventLoop)
+        assertOwner(channel.eventLoop.inEventLoop)
         guard timeoutMilliseconds > 0, timer == nil else { return }
         timer = channel.eventLoop.scheduleTask(in: .milliseconds(timeoutMilliseconds)) {
             let stream = self.stream
@@ -52,7 +52,7 @@ final class GRPCCall: HTTPResponseReceiver, @unchecked Sendable {
     }
 
     func open(on connection: HTTPClientConnection) {
-        assert(channel.eventLoop.inEventLoop)
+        assertOwner(channel.eventLoop.inEventLoop)
         guard !isOver else { return }
         self.connection = connection
         var headers: HTTPHeaders = ["content-type": "application/grpc", "te": "trailers"]
@@ -69,7 +69,7 @@ final class GRPCCall: HTTPResponseReceiver, @unchecked Sendable {
     }
 
     func loopSend(_ message: Bytes) {
-        assert(channel.eventLoop.inEventLoop)
+        assertOwner(channel.eventLoop.inEventLoop)
         guard !isOver, !isEnded else { return }
         var buffer = ByteBufferAllocator().buffer(capacity: message.count + 5)
         buffer.writeGRPCMessage(message)
@@ -77,21 +77,21 @@ final class GRPCCall: HTTPResponseReceiver, @unchecked Sendable {
     }
 
     func loopEnd() {
-        assert(channel.eventLoop.inEventLoop)
+        assertOwner(channel.eventLoop.inEventLoop)
         guard !isEnded else { return }
         isEnded = true
         stream?.end()
     }
 
     func loopCancel() {
-        assert(channel.eventLoop.inEventLoop)
+        assertOwner(channel.eventLoop.inEventLoop)
         let stream = stream
         fail(GRPCStatus(.cancelled, "call cancelled"))
         stream?.cancel()
     }
 
     func loopConsumed(_ count: Int) {
-        assert(channel.eventLoop.inEventLoop)
+        assertOwner(channel.eventLoop.inEventLoop)
         unconsumedBytes = max(0, unconsumedBytes - count)
         guard unconsumedBytes < Self.unconsumedBytesMax, withheldBytes > 0 else { return }
         stream?.consumed(withheldBytes)
@@ -105,7 +105,7 @@ final class GRPCCall: HTTPResponseReceiver, @unchecked Sendable {
     }
 
     func receive(_ bytes: ByteBuffer) {
-        assert(channel.eventLoop.inEventLoop)
+        assertOwner(channel.eventLoop.inEventLoop)
         guard receiver != nil, let stream, let head else { return }
         let isGRPC = head.headers.first("content-type")?.hasPrefix("application/grpc") == true
         guard head.status == 200, isGRPC else { return stream.consumed(bytes.readableBytes) }
@@ -152,7 +152,7 @@ final class GRPCCall: HTTPResponseReceiver, @unchecked Sendable {
 
     /// Ends the call, once.
     func fail(_ status: GRPCStatus) {
-        assert(channel.eventLoop.inEventLoop)
+        assertOwner(channel.eventLoop.inEventLoop)
         guard let receiver else { return }
         self.receiver = nil
         timer?.cancel()

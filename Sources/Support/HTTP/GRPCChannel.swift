@@ -135,7 +135,7 @@ public final class GRPCChannel: @unchecked Sendable {
     // MARK: On the event loop
 
     private func start(_ call: GRPCCall) {
-        assert(eventLoop.inEventLoop)
+        assertOwner(eventLoop.inEventLoop)
         guard !isClosed else { return call.fail(GRPCStatus(.unavailable, "channel closed")) }
         call.startTimer()
         if let connection {
@@ -152,7 +152,7 @@ public final class GRPCChannel: @unchecked Sendable {
     }
 
     private func connect() {
-        assert(eventLoop.inEventLoop)
+        assertOwner(eventLoop.inEventLoop)
         isConnecting = true
         let endpoint = endpoints[next % endpoints.count]
         var limits = limits
@@ -170,7 +170,7 @@ public final class GRPCChannel: @unchecked Sendable {
     }
 
     private func connected(_ connection: HTTPClientConnection) {
-        assert(eventLoop.inEventLoop)
+        assertOwner(eventLoop.inEventLoop)
         isConnecting = false
         guard !isClosed else { return connection.close() }
         failedInRow = 0
@@ -188,7 +188,7 @@ public final class GRPCChannel: @unchecked Sendable {
     }
 
     private func refused(_ endpoint: Endpoint, _ error: any Error) {
-        assert(eventLoop.inEventLoop)
+        assertOwner(eventLoop.inEventLoop)
         next += 1
         failedInRow += 1
         if failedInRow >= endpoints.count {
@@ -208,7 +208,7 @@ public final class GRPCChannel: @unchecked Sendable {
     }
 
     private func failWaiting(_ status: GRPCStatus) {
-        assert(eventLoop.inEventLoop)
+        assertOwner(eventLoop.inEventLoop)
         let calls = waiting
         waiting = []
         for call in calls { call.fail(status) }
@@ -216,7 +216,7 @@ public final class GRPCChannel: @unchecked Sendable {
 
     /// A call over the connection has ended; a server that serves nothing is left.
     func ended(_ status: GRPCStatus, on connection: HTTPClientConnection?) {
-        assert(eventLoop.inEventLoop)
+        assertOwner(eventLoop.inEventLoop)
         guard let connection, connection === self.connection else { return }
         guard status.code == .unavailable || status.code == .deadlineExceeded else {
             failures = 0

@@ -40,7 +40,7 @@ final class GRPCUnaryCall: HTTPRequestReceiver, @unchecked Sendable {
     }
 
     func receive(_ bytes: ByteBuffer) {
-        assert(stream.eventLoop.inEventLoop)
+        assertOwner(stream.eventLoop.inEventLoop)
         stream.consumed(bytes.readableBytes)
         guard !isAnswered else { return }
         guard meter.charge(bytes.readableBytes) else { return fail(.tooManyRequests) }
@@ -59,7 +59,7 @@ final class GRPCUnaryCall: HTTPRequestReceiver, @unchecked Sendable {
     }
 
     func receiveEnd() {
-        assert(stream.eventLoop.inEventLoop)
+        assertOwner(stream.eventLoop.inEventLoop)
         guard !isAnswered else { return }
         guard !deframer.isInsideMessage else { return fail(.requestCutShort) }
         guard let message else { return fail(.requestWithoutMessage) }
@@ -77,7 +77,7 @@ final class GRPCUnaryCall: HTTPRequestReceiver, @unchecked Sendable {
 
     /// Once the handler has the request, the call ends with its answer, heard or not.
     func cancelled() {
-        assert(stream.eventLoop.inEventLoop)
+        assertOwner(stream.eventLoop.inEventLoop)
         guard !isAnswered else { return }
         isAnswered = true
         meter.ended(.cancelled)

@@ -32,7 +32,7 @@ public final class GRPCServerStream: @unchecked Sendable {
     /// Sends the response headers now instead of with the first message. Once, if at all;
     /// the router has done it when the handler is called.
     func start() {
-        assert(eventLoop.inEventLoop)
+        assertOwner(eventLoop.inEventLoop)
         stream.sendHead(status: 200, headers: grpcResponseHeaders)
     }
 
@@ -57,7 +57,7 @@ public final class GRPCServerStream: @unchecked Sendable {
     /// As `send(_:_:)`, without a copy of a large body. Only from the event loop, and only if
     /// nobody sends on this stream from elsewhere.
     package func send(_ head: Bytes, sharing body: ByteBuffer) {
-        assert(eventLoop.inEventLoop)
+        assertOwner(eventLoop.inEventLoop)
         let count = head.count + body.readableBytes
         let isShared = body.readableBytes >= Self.sharedBytesMin
         var buffer = ByteBufferAllocator().buffer(capacity: 5 + (isShared ? head.count : count))

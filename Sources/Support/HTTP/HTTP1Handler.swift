@@ -63,7 +63,7 @@ final class HTTP1Handler: ChannelDuplexHandler, RemovableChannelHandler, @unchec
     var isIdle: Bool { current == nil }
 
     func receive(_ bytes: ByteBuffer) {
-        assert(mailbox.eventLoop.inEventLoop)
+        assertOwner(mailbox.eventLoop.inEventLoop)
         lastActivity = .now()
         guard let stream = current else { return }
         stream.loopUnconsumed += bytes.readableBytes
@@ -101,7 +101,7 @@ final class HTTP1Handler: ChannelDuplexHandler, RemovableChannelHandler, @unchec
     }
 
     func begin(_ head: HTTPRequestHead, isKeptAlive: Bool) {
-        assert(mailbox.eventLoop.inEventLoop)
+        assertOwner(mailbox.eventLoop.inEventLoop)
         lastActivity = .now()
         let stream = HTTP1Stream(
             self, isKeptAlive: isKeptAlive, dropsBody: head.method == "HEAD", budget: limits.budget)
@@ -124,7 +124,7 @@ final class HTTP1Handler: ChannelDuplexHandler, RemovableChannelHandler, @unchec
     }
 
     func consumed(_ stream: HTTP1Stream, _ count: Int) {
-        assert(mailbox.eventLoop.inEventLoop)
+        assertOwner(mailbox.eventLoop.inEventLoop)
         stream.loopUnconsumed = max(0, stream.loopUnconsumed - count)
         resumeReading()
     }
@@ -147,7 +147,7 @@ final class HTTP1Handler: ChannelDuplexHandler, RemovableChannelHandler, @unchec
     private func writeHead(
         _ stream: HTTP1Stream, _ status: Int, _ headers: HTTPHeaders, bodyBytes: Int
     ) {
-        assert(mailbox.eventLoop.inEventLoop)
+        assertOwner(mailbox.eventLoop.inEventLoop)
         guard !isClosed, current === stream, !stream.loopHasHead else { return }
         stream.loopHasHead = true
         if quickDecoder != nil {
@@ -174,7 +174,7 @@ final class HTTP1Handler: ChannelDuplexHandler, RemovableChannelHandler, @unchec
     }
 
     private func writeBody(_ stream: HTTP1Stream, _ bytes: ByteBuffer) {
-        assert(mailbox.eventLoop.inEventLoop)
+        assertOwner(mailbox.eventLoop.inEventLoop)
         let count = bytes.readableBytes
         guard !isClosed, current === stream, stream.loopHasHead, !stream.loopIsEnded,
             !stream.loopDropsBody, count > 0
@@ -210,7 +210,7 @@ final class HTTP1Handler: ChannelDuplexHandler, RemovableChannelHandler, @unchec
     }
 
     func end(_ stream: HTTP1Stream) {
-        assert(mailbox.eventLoop.inEventLoop)
+        assertOwner(mailbox.eventLoop.inEventLoop)
         guard !isClosed, current === stream, stream.loopHasHead, !stream.loopIsEnded else {
             return
         }
@@ -237,7 +237,7 @@ final class HTTP1Handler: ChannelDuplexHandler, RemovableChannelHandler, @unchec
 
     /// Takes HTTP out of the pipeline without answering the request.
     func detach(_ stream: HTTP1Stream) throws -> EventLoopFuture<any Channel> {
-        assert(mailbox.eventLoop.inEventLoop)
+        assertOwner(mailbox.eventLoop.inEventLoop)
         guard let context, !isClosed, current === stream, !stream.loopHasHead else {
             throw HTTPError.connectionClosed
         }
@@ -263,7 +263,7 @@ final class HTTP1Handler: ChannelDuplexHandler, RemovableChannelHandler, @unchec
     }
 
     func tellWritable(_ stream: HTTP1Stream) {
-        assert(mailbox.eventLoop.inEventLoop)
+        assertOwner(mailbox.eventLoop.inEventLoop)
         guard !isClosed, current === stream else { return stream.loopCallbacks = [] }
         guard stream.bufferedBytes <= HTTPLimits.streamLowWaterBytes else { return }
         let callbacks = stream.loopCallbacks
@@ -312,13 +312,13 @@ final class HTTP1Handler: ChannelDuplexHandler, RemovableChannelHandler, @unchec
 
     /// Closes when the request that is open has been answered.
     func drain() {
-        assert(mailbox.eventLoop.inEventLoop)
+        assertOwner(mailbox.eventLoop.inEventLoop)
         isDraining = true
         if current == nil { close() }
     }
 
     func close() {
-        assert(mailbox.eventLoop.inEventLoop)
+        assertOwner(mailbox.eventLoop.inEventLoop)
         guard !isClosed else { return }
         let context = context
         writeFramed(of: current)

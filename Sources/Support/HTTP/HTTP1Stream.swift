@@ -13,10 +13,10 @@ final class HTTP1Stream: HTTPServerStream, @unchecked Sendable {
     let loopIsKeptAlive: Bool
     let loopDropsBody: Bool
     var loopReceiver: (any HTTPRequestReceiver)?
-    var loopHasHead = false { didSet { assert(eventLoop.inEventLoop) } }
-    var loopIsEnded = false { didSet { assert(eventLoop.inEventLoop) } }
+    var loopHasHead = false { didSet { assertOwner(eventLoop.inEventLoop) } }
+    var loopIsEnded = false { didSet { assertOwner(eventLoop.inEventLoop) } }
     var loopRequestEnded = false
-    var loopUnconsumed = 0 { didSet { assert(eventLoop.inEventLoop) } }
+    var loopUnconsumed = 0 { didSet { assertOwner(eventLoop.inEventLoop) } }
     var loopCallbacks: [@Sendable () -> Void] = []
 
     init(_ handler: HTTP1Handler, isKeptAlive: Bool, dropsBody: Bool, budget: MemoryBudget?) {

@@ -4,7 +4,7 @@ import NIOCore
 extension HTTP2Connection {
     /// Carries out what a stream's holder asked for; on the event loop.
     func apply(_ command: HTTP2Stream.Command, to stream: HTTP2Stream) {
-        assert(eventLoop.inEventLoop)
+        assertOwner(eventLoop.inEventLoop)
         if case .open(let request, let endsRequest, let receiver) = command {
             stream.loopResponseReceiver = receiver
             open(request, endsRequest, stream)

@@ -191,14 +191,14 @@ final class HTTP2Connection: ChannelInboundHandler, @unchecked Sendable {
 
     /// Sends what is waiting at the end of this tick.
     func scheduleFlush() {
-        assert(eventLoop.inEventLoop)
+        assertOwner(eventLoop.inEventLoop)
         guard !isReading, !isFlushing, !isFlushScheduled, !isClosed else { return }
         isFlushScheduled = true
         mailbox.loopFlushLater(self)
     }
 
     func flush() {
-        assert(eventLoop.inEventLoop)
+        assertOwner(eventLoop.inEventLoop)
         isFlushScheduled = false
         guard let context, let session, !isClosed, !isFlushing else { return }
         isFlushing = true
@@ -261,7 +261,7 @@ final class HTTP2Connection: ChannelInboundHandler, @unchecked Sendable {
 
     /// Takes no more requests and closes when the open ones have ended.
     func drain() {
-        assert(eventLoop.inEventLoop)
+        assertOwner(eventLoop.inEventLoop)
         guard !isDraining, !isClosed else { return }
         isDraining = true
         session?.submitGoAway()
@@ -269,13 +269,13 @@ final class HTTP2Connection: ChannelInboundHandler, @unchecked Sendable {
     }
 
     func closeWhenIdle() {
-        assert(eventLoop.inEventLoop)
+        assertOwner(eventLoop.inEventLoop)
         closesWhenIdle = true
         scheduleFlush()
     }
 
     func close() {
-        assert(eventLoop.inEventLoop)
+        assertOwner(eventLoop.inEventLoop)
         guard !isClosed else { return }
         let context = context
         tearDown()
@@ -283,7 +283,7 @@ final class HTTP2Connection: ChannelInboundHandler, @unchecked Sendable {
     }
 
     func onClose(_ callback: @escaping @Sendable () -> Void) {
-        assert(eventLoop.inEventLoop)
+        assertOwner(eventLoop.inEventLoop)
         if isClosed { callback() } else { closeCallbacks.append(callback) }
     }
 

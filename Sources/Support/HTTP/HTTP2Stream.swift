@@ -103,7 +103,7 @@ final class HTTP2Stream: HTTPServerStream, HTTPClientStream, @unchecked Sendable
 
     /// Moves queued bytes into nghttp2's frame.
     func loopRead(into target: UnsafeMutableRawBufferPointer) -> HTTP2Session.ReadResult {
-        assert(eventLoop.inEventLoop)
+        assertOwner(eventLoop.inEventLoop)
         var copied = 0
         while copied < target.count, !loopQueue.isEmpty {
             unsafe copied += loopQueue.read(
@@ -126,7 +126,7 @@ final class HTTP2Stream: HTTPServerStream, HTTPClientStream, @unchecked Sendable
 
     /// Drops what waits to be sent.
     func loopDropQueue() -> Int {
-        assert(eventLoop.inEventLoop)
+        assertOwner(eventLoop.inEventLoop)
         let dropped = loopQueuedBytes
         loopQueue.removeAll()
         loopQueuedBytes = 0

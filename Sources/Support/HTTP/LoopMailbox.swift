@@ -50,7 +50,7 @@ final class LoopMailbox: WorkQueue, Sleeper, @unchecked Sendable {
     }
 
     private func loopDrain() {
-        assert(eventLoop.inEventLoop)
+        assertOwner(eventLoop.inEventLoop)
         var items = loopSpare
         loopSpare = []
         waiting.withLock {
@@ -72,7 +72,7 @@ final class LoopMailbox: WorkQueue, Sleeper, @unchecked Sendable {
 
     /// Flushes a connection at the end of this tick.
     func loopFlushLater(_ connection: HTTP2Connection) {
-        assert(eventLoop.inEventLoop)
+        assertOwner(eventLoop.inEventLoop)
         loopUnflushed.append(connection)
         guard !loopIsDraining, !loopIsFlushScheduled else { return }
         loopIsFlushScheduled = true
@@ -83,7 +83,7 @@ final class LoopMailbox: WorkQueue, Sleeper, @unchecked Sendable {
     }
 
     private func loopFlush() {
-        assert(eventLoop.inEventLoop)
+        assertOwner(eventLoop.inEventLoop)
         // A flush may call senders back, who ask for another one.
         let connections = loopUnflushed
         loopUnflushed = []

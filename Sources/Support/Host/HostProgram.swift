@@ -1,5 +1,5 @@
 package import Basics
-import CHost
+import CMartlet
 import Glibc
 
 /// Runs a program of the host to completion, without a shell.

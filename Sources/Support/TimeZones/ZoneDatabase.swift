@@ -1,5 +1,4 @@
 import Basics
-import BuiltInFiles
 import Host
 
 /// The IANA time zone database: the host's, and for names that it lacks the program's own.

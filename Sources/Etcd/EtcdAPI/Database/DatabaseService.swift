@@ -72,19 +72,19 @@ final class DatabaseTransfer: @unchecked Sendable {
     }
 
     func cancel() {
-        assert(stream.eventLoop.inEventLoop)
+        assertOwner(stream.eventLoop.inEventLoop)
         isOver = true
         close()
     }
 
     private func close() {
-        assert(stream.eventLoop.inEventLoop)
+        assertOwner(stream.eventLoop.inEventLoop)
         if let opened { admin.closeSnapshot(opened.token) {} }
         opened = nil
     }
 
     private func sendOn() {
-        assert(stream.eventLoop.inEventLoop)
+        assertOwner(stream.eventLoop.inEventLoop)
         guard !isOver, let opened else { return }
         guard offset < opened.bytes else {
             isOver = true
@@ -98,7 +98,7 @@ final class DatabaseTransfer: @unchecked Sendable {
     }
 
     private func send(_ read: Result<Bytes, StoreError>) {
-        assert(stream.eventLoop.inEventLoop)
+        assertOwner(stream.eventLoop.inEventLoop)
         guard !isOver, let opened else { return }
         switch read {
         case .success(let bytes) where !bytes.isEmpty:

@@ -62,7 +62,7 @@ final class Claim: @unchecked Sendable {
     }
 
     func begin() {
-        assert(eventLoop.inEventLoop)
+        assertOwner(eventLoop.inEventLoop)
         guard lease == 0 else { return enter() }
         store.leaseGrant(id: 0, ttlSeconds: Self.defaultTTLSeconds) { result in
             self.then(result) { granted in
@@ -74,7 +74,7 @@ final class Claim: @unchecked Sendable {
 
     /// The client went away: a place in the queue that nobody waits for is given up.
     func cancel() {
-        assert(eventLoop.inEventLoop)
+        assertOwner(eventLoop.inEventLoop)
         guard !isOver else { return }
         isOver = true
         watch?.cancel()
@@ -83,7 +83,7 @@ final class Claim: @unchecked Sendable {
 
     /// Makes the key, or finds the one that this lease has already.
     private func enter() {
-        assert(eventLoop.inEventLoop)
+        assertOwner(eventLoop.inEventLoop)
         key = prefix + Bytes(String(lease, radix: 16).utf8)
         let request = TransactionRequest(
             compares: [Compare(.key(key), .equal, .createRevision(0))],
@@ -212,7 +212,7 @@ final class Claim: @unchecked Sendable {
     }
 
     private func finish(_ result: Result<Held, GRPCStatus>) {
-        assert(eventLoop.inEventLoop)
+        assertOwner(eventLoop.inEventLoop)
         isOver = true
         watch?.cancel()
         done(result)

@@ -30,7 +30,7 @@ final class ElectionObserver: @unchecked Sendable {
     func begin() { look() }
 
     func cancel() {
-        assert(stream.eventLoop.inEventLoop)
+        assertOwner(stream.eventLoop.inEventLoop)
         isOver = true
         watch?.cancel()
     }
@@ -42,7 +42,7 @@ final class ElectionObserver: @unchecked Sendable {
     }
 
     private func tell(_ response: RangeResponse) {
-        assert(stream.eventLoop.inEventLoop)
+        assertOwner(stream.eventLoop.inEventLoop)
         if let leader = response.keyValues.first, leader.modRevision != toldRevision {
             toldRevision = leader.modRevision
             let header = headers.header(revision: response.revision)
@@ -56,7 +56,7 @@ final class ElectionObserver: @unchecked Sendable {
 
     /// Any change under the name may make another leader.
     private func waitForChange(after revision: Int64) {
-        assert(stream.eventLoop.inEventLoop)
+        assertOwner(stream.eventLoop.inEventLoop)
         let watch = store.watch(
             WatchRequest(
                 .prefix(name + [UInt8(ascii: "/")]), startRevision: revision + 1))

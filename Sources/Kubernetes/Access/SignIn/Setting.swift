@@ -1,6 +1,5 @@
 import Basics
 import CEL
-import ConfigFiles
 import Documents
 import Host
 

@@ -1,5 +1,4 @@
 public import Basics
-import ConfigFiles
 import Crypto
 import CryptoExtras
 import Documents

@@ -1,5 +1,5 @@
 public import Basics
-import ClusterMutants
+import Objects
 
 /// Remembers the steps of the wall clock, so that a countdown from a stored timestamp counts only
 /// time that has really passed. Steps from before the first reading are unknown. Pure.

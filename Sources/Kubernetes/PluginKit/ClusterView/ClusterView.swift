@@ -1,5 +1,4 @@
 public import Basics
-import ClusterMutants
 import Kinds
 public import ObjectCache
 public import Objects

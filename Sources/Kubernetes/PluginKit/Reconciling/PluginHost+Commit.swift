@@ -1,5 +1,4 @@
 import Basics
-import ClusterMutants
 import Journal
 import Kinds
 import ObjectCache

@@ -1,5 +1,4 @@
 import Basics
-import ClusterMutants
 import Kinds
 import ObjectCache
 import Objects

@@ -1,5 +1,4 @@
 import Basics
-import ClusterMutants
 import Documents
 import Kinds
 import ObjectCache

@@ -41,14 +41,14 @@ final class EndpointPool: @unchecked Sendable {
     var isUnused: Bool { openChannels == 0 && !isPenalized }
 
     func tick() {
-        assert(worker.loop.inEventLoop)
+        assertOwner(worker.loop.inEventLoop)
         if isPenalized { penaltySeconds -= 1 }
         http2IdleSeconds += 1
         if http2IdleSeconds > Timeouts.idleHTTP2Backend { closeHTTP2() }
     }
 
     func connectHTTP1(_ exchange: Exchange, mayReuse: Bool) {
-        assert(worker.loop.inEventLoop)
+        assertOwner(worker.loop.inEventLoop)
         if mayReuse, let connection = idle.popLast() { return exchange.connected(connection) }
         dial(seconds: exchange.policy?.connectSeconds) { result in
             do {
@@ -62,18 +62,18 @@ final class EndpointPool: @unchecked Sendable {
     }
 
     func release(_ connection: HTTP1Upstream) {
-        assert(worker.loop.inEventLoop)
+        assertOwner(worker.loop.inEventLoop)
         guard idle.count < Self.idleMax, !worker.isDraining else { return connection.close() }
         idle.append(connection)
     }
 
     func forget(_ connection: HTTP1Upstream) {
-        assert(worker.loop.inEventLoop)
+        assertOwner(worker.loop.inEventLoop)
         idle.removeAll { $0 === connection }
     }
 
     func connectHTTP2(_ exchange: Exchange) {
-        assert(worker.loop.inEventLoop)
+        assertOwner(worker.loop.inEventLoop)
         http2IdleSeconds = 0
         multiplexed.removeAll { connection in
             if !connection.takesRequests { connection.closeWhenIdle() }
@@ -87,7 +87,7 @@ final class EndpointPool: @unchecked Sendable {
     }
 
     private func dialledHTTP2(_ result: Result<any Channel, any Error>) {
-        assert(worker.loop.inEventLoop)
+        assertOwner(worker.loop.inEventLoop)
         let exchanges = waiting
         waiting = []
         do {
@@ -108,7 +108,7 @@ final class EndpointPool: @unchecked Sendable {
 
     /// Open streams continue.
     func closeHTTP2() {
-        assert(worker.loop.inEventLoop)
+        assertOwner(worker.loop.inEventLoop)
         for connection in multiplexed { connection.closeWhenIdle() }
         multiplexed = []
     }
@@ -120,7 +120,7 @@ final class EndpointPool: @unchecked Sendable {
 
     /// Opens a UDP socket that only the endpoint can send to, and that the caller owns.
     func dialDatagrams(_ handler: any ChannelHandler) throws -> EventLoopFuture<any Channel> {
-        assert(worker.loop.inEventLoop)
+        assertOwner(worker.loop.inEventLoop)
         let address: SocketAddress = try socketAddress()
         let bound = NIOLoopBound(handler, eventLoop: worker.loop)
         openChannels += 1
@@ -158,7 +158,7 @@ final class EndpointPool: @unchecked Sendable {
     func dial(
         seconds: Int?, _ done: @escaping (Result<any Channel, any Error>) -> Void
     ) {
-        assert(worker.loop.inEventLoop)
+        assertOwner(worker.loop.inEventLoop)
         let address: SocketAddress
         do { address = try socketAddress() } catch {
             return done(.failure(error))

@@ -1,3 +1,4 @@
+import Basics
 import HTTP
 import NIOCore
 
@@ -17,7 +18,7 @@ final class HTTP2Frontend: HTTPHandler, Supervised, @unchecked Sendable {
     }
 
     func start() throws {
-        assert(worker.loop.inEventLoop)
+        assertOwner(worker.loop.inEventLoop)
         connection = try HTTP2ServerConnection(
             channel: channel, limits: .ingress, handler: self, log: worker.log)
         worker.add(self)
@@ -30,7 +31,7 @@ final class HTTP2Frontend: HTTPHandler, Supervised, @unchecked Sendable {
     func handle(
         _ head: HTTPRequestHead, _ stream: any HTTPServerStream
     ) -> any HTTPRequestReceiver {
-        assert(worker.loop.inEventLoop)
+        assertOwner(worker.loop.inEventLoop)
         idleSeconds = 0
         let downstream = HTTP2Downstream(stream, worker: worker)
         let origin: Origin =
@@ -46,7 +47,7 @@ final class HTTP2Frontend: HTTPHandler, Supervised, @unchecked Sendable {
     }
 
     func tick() {
-        assert(worker.loop.inEventLoop)
+        assertOwner(worker.loop.inEventLoop)
         idleSeconds = connection?.openStreams == 0 ? idleSeconds + 1 : 0
         if idleSeconds > Timeouts.idleClient { drain() }
     }
@@ -72,7 +73,7 @@ private final class HTTP2Downstream: HTTPRequestReceiver, Downstream, Supervised
     }
 
     func begin(_ request: RequestHead, _ origin: Origin) {
-        assert(worker.loop.inEventLoop)
+        assertOwner(worker.loop.inEventLoop)
         worker.add(self)
         exchange = Exchange(request, from: self, at: origin, on: worker)
         exchange?.attempt()
@@ -80,7 +81,7 @@ private final class HTTP2Downstream: HTTPRequestReceiver, Downstream, Supervised
     }
 
     func receive(_ bytes: ByteBuffer) {
-        assert(worker.loop.inEventLoop)
+        assertOwner(worker.loop.inEventLoop)
         unconsumedBytes += bytes.readableBytes
         exchange?.requestBody(bytes)
         exchange?.flushRequest()
@@ -93,13 +94,13 @@ private final class HTTP2Downstream: HTTPRequestReceiver, Downstream, Supervised
     }
 
     func cancelled() {
-        assert(worker.loop.inEventLoop)
+        assertOwner(worker.loop.inEventLoop)
         exchange.take()?.cancel()
         worker.remove(self)
     }
 
     func resumeReading() {
-        assert(worker.loop.inEventLoop)
+        assertOwner(worker.loop.inEventLoop)
         guard unconsumedBytes > 0, exchange?.wantsRequestBody ?? true else { return }
         stream.consumed(unconsumedBytes)
         unconsumedBytes = 0
@@ -115,7 +116,7 @@ private final class HTTP2Downstream: HTTPRequestReceiver, Downstream, Supervised
     }
 
     func sendBody(_ bytes: ByteBuffer) {
-        assert(worker.loop.inEventLoop)
+        assertOwner(worker.loop.inEventLoop)
         stream.send(bytes.compacted)
         guard isWritable, !stream.isWritable else { return }
         isWritable = false
@@ -129,7 +130,7 @@ private final class HTTP2Downstream: HTTPRequestReceiver, Downstream, Supervised
     func flush() {}
 
     func endResponse(trailers: HTTPHeaders) {
-        assert(worker.loop.inEventLoop)
+        assertOwner(worker.loop.inEventLoop)
         stream.end(trailers: trailers)
         exchange = nil
         resumeReading()

@@ -74,7 +74,7 @@ final class Worker: @unchecked Sendable {
     /// Called where a connection, a request or a flow begins. Between two calls `routes` stays the
     /// same, so the steps of one decision read one version.
     func refreshRoutes() {
-        assert(loop.inEventLoop)
+        assertOwner(loop.inEventLoop)
         if let newer = published.newer(than: routesVersion) { (routes, routesVersion) = newer }
     }
 
@@ -92,7 +92,7 @@ final class Worker: @unchecked Sendable {
     }
 
     func retire(_ removed: RemovedEndpoints) {
-        assert(loop.inEventLoop)
+        assertOwner(loop.inEventLoop)
         for endpoint in pools.keys where removed.contains(endpoint) {
             retiring[endpoint] = Timeouts.removal
         }
@@ -127,7 +127,7 @@ final class Worker: @unchecked Sendable {
     }
 
     func pool(for endpoint: Endpoint) -> EndpointPool {
-        assert(loop.inEventLoop)
+        assertOwner(loop.inEventLoop)
         if let pool = pools[endpoint] { return pool }
         let pool = EndpointPool(endpoint, worker: self)
         pools[endpoint] = pool
@@ -136,25 +136,25 @@ final class Worker: @unchecked Sendable {
 
     /// For the `Date` header.
     func dateText() -> String {
-        assert(loop.inEventLoop)
+        assertOwner(loop.inEventLoop)
         let now = Int(WallTime.now().seconds)
         if now != date.seconds { date = (now, httpDate(seconds: now)) }
         return date.text
     }
 
     func add(_ member: any Supervised) {
-        assert(loop.inEventLoop)
+        assertOwner(loop.inEventLoop)
         members[ObjectIdentifier(member)] = member
     }
 
     func remove(_ member: any Supervised) {
-        assert(loop.inEventLoop)
+        assertOwner(loop.inEventLoop)
         members[ObjectIdentifier(member)] = nil
         if members.isEmpty { drained.take()?.succeed() }
     }
 
     func tick() {
-        assert(loop.inEventLoop)
+        assertOwner(loop.inEventLoop)
         for (endpoint, seconds) in retiring {
             let isOver: Bool = pools[endpoint] == nil || seconds <= 1 && routes.uses(endpoint)
             retiring[endpoint] = isOver ? nil : max(seconds - 1, 0)
@@ -166,7 +166,7 @@ final class Worker: @unchecked Sendable {
 
     /// Lets open requests end for a short time, then closes everything.
     func drain() -> EventLoopFuture<Void> {
-        assert(loop.inEventLoop)
+        assertOwner(loop.inEventLoop)
         isDraining = true
         let promise = loop.makePromise(of: Void.self)
         drained = promise

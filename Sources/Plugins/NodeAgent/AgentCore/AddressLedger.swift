@@ -1,5 +1,4 @@
 public import Basics
-import ClusterMutants
 public import HostState
 public import Objects
 import Views

@@ -55,7 +55,9 @@ public final class Containerd: Sendable {
         else {
             throw RuntimeError("RuntimeNotReady", Self.obstacle() ?? "cannot find containerd")
         }
-        try files.write(network: network, plugins: plugins, mirrors: mirrors)
+        try await onThread { [files] in
+            try files.write(network: network, plugins: plugins, mirrors: mirrors)
+        }
         let adopted: Int32? = outlivesAgent ? adoptable(program: program) : nil
         if adopted == nil {
             await Self.endLeftover(files)
@@ -67,7 +69,8 @@ public final class Containerd: Sendable {
         thread.submit { _ in self.supervise(program, adopting: adopted, onExit) }
         while !Files.exists(files.socket) {
             guard state.value.exits < 3 else {
-                throw RuntimeError("RuntimeNotReady", "containerd does not start: \(lastLogLine)")
+                let line = try await onThread { self.lastLogLine }
+                throw RuntimeError("RuntimeNotReady", "containerd does not start: \(line)")
             }
             try await Task.sleep(for: .milliseconds(5))
         }

@@ -1,4 +1,4 @@
-import WireMessages
+import Documents
 
 /// Each of these returns a URL on the runtime's streaming server.
 extension CRIClient {

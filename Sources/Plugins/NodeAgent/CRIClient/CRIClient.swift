@@ -2,7 +2,6 @@ import Basics
 import Documents
 import HTTP
 public import NIOCore
-import WireMessages
 
 public struct CRIError: Error, Sendable, CustomStringConvertible {
     public enum Cause: Sendable {

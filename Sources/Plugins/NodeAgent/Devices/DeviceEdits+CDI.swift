@@ -1,6 +1,5 @@
 import AgentCore
 import Basics
-import ConfigFiles
 import Documents
 import DriverClient
 import Host

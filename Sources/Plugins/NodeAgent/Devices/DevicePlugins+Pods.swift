@@ -5,7 +5,6 @@ import DriverClient
 import HTTP
 package import Objects
 import PodRuntime
-import WireMessages
 
 extension DeviceGrant {
     var answer: DriverAllocation.Container {

@@ -7,7 +7,6 @@ import HTTP
 import Host
 import Objects
 package import PodRuntime
-import WireMessages
 
 /// The device plugins of this node, and the devices that they list.
 package final class DevicePlugins: DriverHandler {

@@ -5,7 +5,6 @@ import DriverClient
 import HTTP
 package import Objects
 import Views
-import WireMessages
 
 /// The pod-resources API, from which monitors learn which container has which device.
 package struct PodResourcesServer: Sendable {

@@ -1,7 +1,6 @@
 import AgentCore
 import Documents
 import DriverClient
-import WireMessages
 
 /// A prepared claim in the driver's terms.
 extension PreparedClaim {

@@ -8,7 +8,6 @@ package import Objects
 package import PodRuntime
 import Store
 package import Views
-import WireMessages
 
 /// The drivers of dynamic resource allocation on this node, and the claims that they have prepared.
 package final class ResourceDrivers: DriverHandler {

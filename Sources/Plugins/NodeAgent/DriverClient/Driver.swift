@@ -1,14 +1,13 @@
 package import AgentCore
 import Basics
 import CNode
-import Documents
+package import Documents
 import Glibc
 package import HTTP
 import Host
 import NIOCore
 import NIOPosix
 import PodRuntime
-package import WireMessages
 
 /// Why a driver could not do something. The text names the driver.
 package struct DriverError: Error, Sendable, CustomStringConvertible {

@@ -15,6 +15,8 @@ extension PodDirectory {
     /// Also releases the snapshots, which would keep the images' layers on disk.
     package func unmountImages(_ images: ImageStore) async throws(FileError) {
         for name in try mountedImages().keys { try? await images.unmount(volumes + "/" + name) }
-        Files.remove(imageRecords)
+        // Most pods have none, and need no thread.
+        guard try Files.isPresent(imageRecords) else { return }
+        try? await onThread { [imageRecords] in Files.remove(imageRecords) }
     }
 }

@@ -26,7 +26,9 @@ extension ProcessRuntime {
         let directory: PodDirectory = directory(id)
         guard let (saved, usesHostNetwork) = try directory.load() else {
             // The sandbox is made anew. The volumes go only when the pod is known to be gone.
-            for name in ["shim.sock", "containers"] { Files.remove(directory.path + "/" + name) }
+            for name in ["shim.sock", "containers"] {
+                try? await host.blocking { Files.remove(directory.path + "/" + name) }
+            }
             return
         }
         let pid: Int32 = try directory.shimPID() ?? 0

@@ -67,7 +67,7 @@ public final class ProcessRuntime: ContainerRuntime {
     let pool = NIOThreadPool(numberOfThreads: 4)
     let state: Locked<State>
 
-    public let version = "martlet://0.4.0"
+    public let version = "martlet://0.5.0"
     public let host: RuntimeHost
     public let images: ImageStore? = nil
     public let problem: String? = nil
@@ -190,7 +190,8 @@ public final class ProcessRuntime: ContainerRuntime {
             container.state = .lost
             finish(container, sandbox: id, event: nil)
         }
-        pool.submit { _ in if pid > 0 { martlet_reap(pid) } }
+        // A pool that is shut down runs this on the event loop. The process is about to end then.
+        pool.submit { status in if status == .active, pid > 0 { martlet_reap(pid) } }
         if !wasStopping { state.withLock { $0.handler }(.sandboxLost(sandbox: id)) }
     }
 

@@ -1,5 +1,4 @@
 public import Basics
-import ConfigFiles
 import Documents
 import Host
 import Objects

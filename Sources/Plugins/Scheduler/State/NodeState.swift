@@ -1,4 +1,3 @@
-import ClusterMutants
 import ClusterView
 import Documents
 import Objects

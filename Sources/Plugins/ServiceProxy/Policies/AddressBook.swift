@@ -1,5 +1,4 @@
 import Basics
-import ClusterMutants
 import HostState
 import Kinds
 import Objects

@@ -1,5 +1,4 @@
 import Basics
-import ConfigFiles
 import Documents
 import Glibc
 import Host

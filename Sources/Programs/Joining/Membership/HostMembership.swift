@@ -28,6 +28,7 @@ package actor HostMembership {
     private var lastFailure: String = ""
     private var onRemoval: (@Sendable () async -> Void)?
     private var leaving: Task<Void, Never>?
+    private var lastRegistration: Task<Bool, Never>?
 
     package init(
         _ directory: DataDirectory, _ host: HostSettings, _ servers: KnownServers,
@@ -77,8 +78,24 @@ package actor HostMembership {
     }
 
     /// Has a server create the Node if it is missing. Returns whether one answered.
+    ///
+    /// Calls take turns. Two at once would each draw a pod range, and could mix the keys and
+    /// certificates of their answers.
     @discardableResult
     package func register() async -> Bool {
+        let registration = Task { [lastRegistration] in
+            _ = await lastRegistration?.value
+            return await registerNow()
+        }
+        lastRegistration = registration
+        return await withTaskCancellationHandler {
+            await registration.value
+        } onCancel: {
+            registration.cancel()
+        }
+    }
+
+    private func registerNow() async -> Bool {
         do {
             var request = JoinRequest(host.identity)
             request.clusterID = hexadecimal(try directory.readLayout().clusterID)

@@ -58,6 +58,8 @@ package struct HostRegistry: Sendable {
                 return (clusterRange, isNew)
             }
             if let node {
+                // Another request of this host came first, so the range chosen here is still free.
+                if attempt > 1 { ranges.rewind() }
                 guard let range = Self.podRange(try Object.decode(node, as: .node)) else {
                     throw rejection(503, "Node \(host.name) has no podCIDR yet")
                 }

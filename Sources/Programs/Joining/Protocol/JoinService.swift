@@ -5,6 +5,7 @@ import Identity
 import Kinds
 package import LocalStore
 package import Logging
+import NIOPosix
 import ObjectCache
 import Objects
 import PKI
@@ -85,7 +86,10 @@ public final class JoinService: Sendable {
         case .authority: return try JoinCoding.encode(rotation.running.apiTrust)
         case .successors: return try JoinCoding.encode(rotation.running.successors)
         case .authorities: return try JoinCoding.encode(try rotation.newest())
-        case .rotate: try rotation.take(try JoinCoding.decode(body))
+        case .rotate:
+            try await NIOThreadPool.singleton.runIfActive { [rotation] in
+                try rotation.take(try JoinCoding.decode(body))
+            }
         case .rotationProgress:
             return try JoinCoding.encode(try await rotation.progress(of: try await hosts.names()))
         case .describe:

@@ -24,7 +24,7 @@ package struct RotationService: Sendable {
 
     func newest() throws -> Authorities { try Authorities.newest(in: directory) }
 
-    /// Does nothing for a step that this host has already.
+    /// Does nothing for a step that this host has already. Blocking.
     func take(_ offered: Authorities) throws {
         try submission.withLock { _ in
             let own: Authorities = try newest()

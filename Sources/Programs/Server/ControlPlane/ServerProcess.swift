@@ -304,7 +304,8 @@ package struct ServerProcess {
             guard !stop.isRaised, Files.identity(path) != first else { return }
             log.error("\(path) was removed under the running replica")
             link?.send(.failed("\(path) was removed under the running replica"))
-            exit(1)
+            // Exit handlers wait for threads, which an event loop must not do.
+            _exit(1)
         }
     }
 

@@ -1,6 +1,5 @@
 package import Audit
 import Basics
-import ConfigFiles
 import Documents
 package import Host
 package import Logging

@@ -1,5 +1,5 @@
 import Basics
-import CBackup
+import CMartlet
 import Glibc
 import Host
 

@@ -1,4 +1,4 @@
-import CBackup
+import CMartlet
 
 /// Reads a tree file by file while others may write to it. All calls block.
 public final class LiveTree {

@@ -1,5 +1,5 @@
 import Basics
-import CBackup
+import CMartlet
 
 /// Reads the entries of a POSIX tar archive, as `TarWriter` and `tar --format=posix` write it.
 ///

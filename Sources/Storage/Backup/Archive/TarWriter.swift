@@ -1,5 +1,5 @@
 public import Basics
-import CBackup
+import CMartlet
 
 /// Makes a POSIX tar archive of entries, piece by piece.
 public final class TarWriter {

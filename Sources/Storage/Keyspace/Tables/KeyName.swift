@@ -83,7 +83,7 @@ enum KeyName {
 
     private static func writeHash(_ key: Bytes, to buffer: UnsafeMutableRawBufferPointer) -> Int {
         unsafe buffer[shortBytesMax] = mark
-        let hash = SHA256.hash(key)
+        let hash = ShortSHA256.hash(key)
         for index in 0..<hashBytes { unsafe buffer[bucketBytes + index] = hash[index] }
         return bytesMax
     }

@@ -183,22 +183,27 @@ final class PeerAcceptor: ChannelInboundHandler {
                     : "this is member \(own), not \(hello.to)", context)
         }
         metrics = transport.metrics(of: hello.from.id)
-        var welcome = Bytes()
-        if hello.purpose == .snapshot {
-            let receiver = SnapshotReceiver(
-                transport.directory, from: hello.from.id, hello.from.name, transport.notice)
-            guard let receiver else {
-                return refuse("cannot write a snapshot file", context)
-            }
-            state = .snapshot(receiver)
-            welcome = receiver.resumePoint.encoded()
-        } else {
-            state = .messages(from: hello.from.id, to: hello.to)
-        }
         reader.bodyBytesMax = PeerFrame.bodyBytesMax
         transport.accepted(context.channel, from: hello.from.id)
         transport.inbox.sendAlways(.greeted(hello.from))
-        write(.welcome, welcome, context)
+        if hello.purpose == .snapshot { return receiveSnapshot(hello, context) }
+        state = .messages(from: hello.from.id, to: hello.to)
+        write(.welcome, [], context)
+    }
+
+    private func receiveSnapshot(_ hello: PeerHello, _ context: ChannelHandlerContext) {
+        let receiver = SnapshotReceiver(from: hello.from.id, hello.from.name, transport.notice)
+        state = .snapshot(receiver)
+        let loopBound = NIOLoopBound((self, context), eventLoop: context.eventLoop)
+        receiver.open(in: transport.directory) { point in
+            loopBound.eventLoop.execute {
+                let (acceptor, context) = loopBound.value
+                guard let point else {
+                    return acceptor.refuse("cannot write a snapshot file", context)
+                }
+                acceptor.write(.welcome, point.encoded(), context)
+            }
+        }
     }
 
     /// Whoever asks has not begun, which may be news here, too. The answer leaves first: this may

@@ -15,26 +15,29 @@ final class SnapshotReceiver: @unchecked Sendable {
 
     let from: UInt64
     private let name: String
-    private let intake: SnapshotIntake
+    private var intake: SnapshotIntake?
     private let notice: @Sendable (String) -> Void
     private let use: ExclusiveUse = ExclusiveUse()
     /// Writing blocks, and the event loop also carries the heartbeats.
     private let queue: DispatchQueue = DispatchQueue(label: "snapshot-in")
     private var hasFailed: Bool = false
 
-    /// nil if the file cannot be made.
-    init?(
-        _ directory: ReplicaDirectory, from: UInt64, _ name: String,
-        _ notice: @escaping @Sendable (String) -> Void
-    ) {
-        guard let intake = try? SnapshotIntake(directory, from: from) else { return nil }
+    init(from: UInt64, _ name: String, _ notice: @escaping @Sendable (String) -> Void) {
         self.from = from
         self.name = name
         self.notice = notice
-        self.intake = intake
     }
 
-    var resumePoint: SnapshotResumePoint { intake.resumePoint }
+    /// Call it before the first frame. It answers on another thread with what an earlier transfer
+    /// left, or with nil if the file cannot be made.
+    func open(
+        in directory: ReplicaDirectory, _ done: @escaping @Sendable (SnapshotResumePoint?) -> Void
+    ) {
+        queue.async { [self] in
+            intake = try? SnapshotIntake(directory, from: from)
+            done(intake?.resumePoint)
+        }
+    }
 
     /// Takes frames in order, and answers on another thread: with an `End` for the last one. The
     /// frames after a failure are dropped without an answer.
@@ -42,12 +45,14 @@ final class SnapshotReceiver: @unchecked Sendable {
         _ frame: PeerFrame, _ done: @escaping @Sendable (Result<End?, PeerProtocolError>) -> Void
     ) {
         queue.async {
-            guard !self.hasFailed else { return }
-            done(Result { () throws(PeerProtocolError) in try self.write(frame) })
+            guard !self.hasFailed, let intake = self.intake else { return }
+            done(Result { () throws(PeerProtocolError) in try self.write(frame, to: intake) })
         }
     }
 
-    private func write(_ frame: PeerFrame) throws(PeerProtocolError) -> End? {
+    private func write(
+        _ frame: PeerFrame, to intake: SnapshotIntake
+    ) throws(PeerProtocolError) -> End? {
         use.begin()
         defer { use.end() }
         do {
@@ -75,7 +80,7 @@ final class SnapshotReceiver: @unchecked Sendable {
     /// The stream ended too early.
     func interrupted() {
         queue.async { [self] in
-            guard !hasFailed else { return }
+            guard !hasFailed, let intake else { return }
             intake.interrupt()
             notice("the snapshot of \(name) is cut off")
         }
@@ -86,6 +91,7 @@ final class SnapshotReceiver: @unchecked Sendable {
         use.begin()
         defer { use.end() }
         do throws(ReplicaFailure) {
+            guard let intake else { throw ReplicaFailure(nil, "the snapshot has no file") }
             return .success(try intake.finish())
         } catch {
             notice("the snapshot of \(name) is refused: \(error)")

@@ -1,3 +1,4 @@
+import Basics
 import HTTP
 import NIOCore
 import NIOHTTP1
@@ -59,7 +60,7 @@ final class BackendConnection: ChannelInboundHandler, RemovableChannelHandler, @
         _ head: NIOHTTP1.HTTPRequestHead, _ bytes: [UInt8],
         _ response: EventLoopPromise<BackendResponse>
     ) {
-        assert(channel.eventLoop.inEventLoop)
+        assertOwner(channel.eventLoop.inEventLoop)
         guard head.uri.utf8.allSatisfy({ $0 > 0x20 && $0 != 0x7f }) else {
             return response.fail(HTTPError(.protocolViolation, "invalid character in the path"))
         }
@@ -116,7 +117,7 @@ final class BackendConnection: ChannelInboundHandler, RemovableChannelHandler, @
     }
 
     private func fail(_ error: HTTPError) {
-        assert(channel.eventLoop.inEventLoop)
+        assertOwner(channel.eventLoop.inEventLoop)
         failure = failure ?? error
         pending.take()?.fail(error)
         body.fail(error)

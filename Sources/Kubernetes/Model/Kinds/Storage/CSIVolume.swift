@@ -1,5 +1,4 @@
 import Basics
-import Crypto
 public import Objects
 import Views
 
@@ -29,6 +28,6 @@ public struct CSIVolume: Sendable, Hashable {
 
     /// SHA-256 in hexadecimal, from which Kubernetes derives names and paths.
     public static func digest(_ text: String) -> String {
-        Bytes(SHA256.hash(data: Bytes(text.utf8))).hex
+        ShortSHA256.hash(Bytes(text.utf8)).hex
     }
 }

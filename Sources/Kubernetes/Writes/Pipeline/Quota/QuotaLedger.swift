@@ -1,4 +1,3 @@
-import ClusterMutants
 import Documents
 import Kinds
 import ObjectCache

@@ -1,6 +1,6 @@
 import Basics
-import ClusterMutants
 import Kinds
+import Objects
 import Views
 
 /// The steps that mount a CSI or NFS volume for a pod, and those that unmount it.

@@ -1,6 +1,6 @@
 import Basics
-import ClusterMutants
 import Kinds
+import Objects
 
 /// The saved records of what pods hold of drivers, by pod uid and key.
 package struct HoldingRecords: Sendable {

@@ -1,5 +1,4 @@
 import Basics
-import ClusterMutants
 import Documents
 package import Objects
 import Resources

@@ -1,5 +1,4 @@
 package import Basics
-import ClusterMutants
 package import Objects
 import PodRules
 package import Resources

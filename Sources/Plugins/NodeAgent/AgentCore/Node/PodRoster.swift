@@ -1,5 +1,4 @@
 public import Basics
-import ClusterMutants
 public import Objects
 public import Store
 import Views

@@ -3,7 +3,6 @@
 
 public import Basics
 public import Documents
-public import WireMessages
 
 public struct CRIIdentifier: WireMessage {
     public static var messageName: String { "CRIIdentifier" }

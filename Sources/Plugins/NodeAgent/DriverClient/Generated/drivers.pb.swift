@@ -3,7 +3,6 @@
 
 package import Basics
 package import Documents
-import WireMessages
 
 package struct DriverEmpty: WireMessage {
     package static var messageName: String { "DriverEmpty" }

@@ -1,6 +1,5 @@
 import AgentCore
 import Basics
-import BuiltInFiles
 import Crypto
 import Documents
 import Host

@@ -1,4 +1,4 @@
-import COverlay
+import CNode
 import Host
 
 /// How containerd makes containers' file systems.

@@ -2,6 +2,7 @@ import Basics
 import Keyspace
 import LocalStore
 import Store
+import TestSupport
 
 /// A `KeyspaceStore` as it is open to somebody, whose rights are looked at before each call.
 struct PermittedStore: Store {

@@ -1,8 +1,7 @@
-import Basics
-
-/// SHA-256 (FIPS 180-4) of short inputs: the names of long keys. Two keys of the same name would
-/// be one key, so that nobody may be able to make two.
-enum SHA256 {
+/// SHA-256 (FIPS 180-4) of short inputs, for modules that do without BoringSSL: the names of long
+/// keys and of volumes. Two keys of the same name would be one key, so nobody may be able to make
+/// two.
+package enum ShortSHA256 {
     /// The first 32 bits of the fractional parts of the cube roots of the first 64 primes.
     private static let constants: [UInt32] = [
         0x428a_2f98, 0x7137_4491, 0xb5c0_fbcf, 0xe9b5_dba5, 0x3956_c25b, 0x59f1_11f1, 0x923f_82a4,
@@ -17,7 +16,7 @@ enum SHA256 {
         0xc671_78f2,
     ]
 
-    static func hash(_ message: Bytes) -> Bytes {
+    package static func hash(_ message: Bytes) -> Bytes {
         var state: [UInt32] = [
             0x6a09_e667, 0xbb67_ae85, 0x3c6e_f372, 0xa54f_f53a, 0x510e_527f, 0x9b05_688c,
             0x1f83_d9ab, 0x5be0_cd19,

@@ -1,6 +1,4 @@
 public import Basics
-public import Documents
-import Host
 
 /// The reader of every configuration file: one YAML or JSON document, in UTF-8, UTF-16 or UTF-32.
 public enum ConfigDocument {

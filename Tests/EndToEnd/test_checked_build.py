@@ -1,51 +1,30 @@
-"""One cluster on the program of tools/build-checked, which traps if a thread uses what it does not
-own, and reports blocking calls. tools/test runs it last, once that build is done:
+"""One cluster uses most features at once, on a program that traps if a thread uses what it does not
+own, and reports blocking calls."""
 
-    tools/isolated python3 Tests/EndToEnd/checked_build.py
-"""
-
-import collections
 import os
 import pathlib
 import re
 import subprocess
 import unittest
 
-ROOT = pathlib.Path(__file__).resolve().parents[2]
-os.environ["MARTLET_TEST_BINARIES"] = str(ROOT / ".build/checked")
-
-from cluster import KUBECTL, MARTLET, Cluster, free_ports, run, wait_for  # noqa: E402
-from images import require_containerd  # noqa: E402
-from network import require_isolated_root  # noqa: E402
-from pods import IDLE, PodTools, container, mount, pod, resource  # noqa: E402
+from cluster import KUBECTL, MARTLET, ROOT, Cluster, free_ports, is_quick, run, wait_for
+from images import require_containerd
+from network import require_isolated_root
+from pods import IDLE, PodTools, container, mount, pod, resource
+from reports import faults
 
 # The program is not optimized.
 SECONDS = 120
 TRAP = re.compile(r"^.*(Fatal error|Assertion failed|Precondition failed|Fatal access conflict"
                   r"|Simultaneous accesses).*(\n.*){0,12}", re.MULTILINE)
-# swift-nio waits for each thread that it starts, once.
-THREAD_START = re.compile(r"NIOThreadPool\._start|EventLoopGroup\.setupThreadAndEventLoop")
-
-
-def blocking_calls(path):
-    """Each distinct report with its stack. A command's main task may block: it does so while its
-    process starts or stops, or has nothing else to do."""
-    lines = path.read_text().splitlines() if path.exists() else []
-    counts = collections.Counter(line for line in lines if line.split("\t")[1] != "main task")
-    reports = []
-    for line, count in counts.items():
-        call, kind, *frames = line.split("\t")
-        names = run(["addr2line", "-f", "-e", MARTLET, *frames[:8]]).out.splitlines()[::2]
-        stack = run(["swift", "demangle", "--simplified"], input="\n    ".join(names)).out
-        if not THREAD_START.search(stack):
-            reports.append(f"{call} on {kind}, {count} times:\n    {stack}")
-    return reports
 
 
 class CheckedBuild(PodTools, unittest.TestCase):
     def setUp(self):
         require_isolated_root()
         require_containerd()
+        if not is_quick():
+            self.skipTest("an optimized build has no assertions")
         self.port = free_ports(2)
         self.cluster = Cluster(nodes=1, replicas=3)
         self.addCleanup(self.cluster.close)
@@ -121,6 +100,7 @@ class CheckedBuild(PodTools, unittest.TestCase):
 
     def test_no_assertion_fails_and_nothing_blocks(self):
         calls = self.scratch / "blocking-calls"
+        calls.touch()
         try:
             self.cluster.up(SECONDS, env={"MARTLET_BLOCKING_CALLS": str(calls)})
             self.serve_an_application()
@@ -135,11 +115,7 @@ class CheckedBuild(PodTools, unittest.TestCase):
             logs = [*self.scratch.glob("data/*/*.log"), *self.scratch.glob("lost/*.log")]
             traps = [f"{log}: {match[0]}" for log in logs
                      for match in TRAP.finditer(log.read_text(errors="replace"))]
-            problems = traps + blocking_calls(calls)
+            problems = traps + faults(calls.read_text())
             self.assertFalse(problems, "\n" + "\n".join(problems))
         # The start syncs files, so this shows that reports arrive.
         self.assertIn("fsync\tmain task\t", calls.read_text())
-
-
-if __name__ == "__main__":
-    unittest.main()

@@ -1,5 +1,4 @@
 public import Basics
-public import Documents
 
 /// A message that `tools/generators/make-messages` made from a `.proto` file. Fields that the file
 /// does not name are skipped.

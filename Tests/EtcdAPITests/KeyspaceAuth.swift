@@ -1,22 +1,23 @@
-public import Keyspace
-public import LocalStore
-public import Store
+import Keyspace
+import LocalStore
+import Store
+import TestSupport
 
 /// The users and roles of a `KeyspaceStore`.
-public struct KeyspaceAuth: StoreAuth {
+struct KeyspaceAuth: StoreAuth {
     private let whole: KeyspaceStore
 
-    public init(_ store: KeyspaceStore) {
+    init(_ store: KeyspaceStore) {
         whole = store
     }
 
-    public var auth: AuthSnapshot? { whole.hasState ? whole.keyspace.auth : nil }
+    var auth: AuthSnapshot? { whole.hasState ? whole.keyspace.auth : nil }
 
-    public func newestAuth(_ done: @escaping Completion<AuthSnapshot>) {
+    func newestAuth(_ done: @escaping Completion<AuthSnapshot>) {
         done(.success(whole.keyspace.auth))
     }
 
-    public func change(
+    func change(
         _ change: AuthChange, by permit: AuthPermit, _ done: @escaping Completion<Int64>
     ) {
         if let error = whole.keyspace.auth.renewed(permit).refusalOfRoot {
@@ -28,7 +29,7 @@ public struct KeyspaceAuth: StoreAuth {
         done(result)
     }
 
-    public func store(for permit: AuthPermit) -> any Store {
+    func store(for permit: AuthPermit) -> any Store {
         PermittedStore(whole: whole, permit: permit)
     }
 }

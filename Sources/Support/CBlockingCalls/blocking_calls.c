@@ -1,8 +1,10 @@
-// Reports calls that can block, if a Swift task or an event loop makes them. tools/build-checked
-// links this file into its program with `--wrap` for each function here.
+// Reports calls that can block, if a Swift task or an event loop makes them. Quick and debug builds
+// link the program with `--wrap` for each function here, as Package.swift lists them.
 //
 // Each report is one line, appended to the file that MARTLET_BLOCKING_CALLS names: the call, the
-// kind of thread and the stack, as offsets in the program, separated by tabs.
+// kind of thread and the stack, as offsets in the program, separated by tabs. A failed assertion is
+// reported too, with its message and the kind "trap", because a restart would otherwise hide it.
+#ifdef REPORTS_BLOCKING_CALLS
 #define _GNU_SOURCE
 #include <arpa/inet.h>
 #include <errno.h>
@@ -30,6 +32,12 @@ uint64_t swift_task_getJobTaskId(void *task);
 enum { frames_max = 24, bulk_bytes = 64 * 1024 };
 
 static _Thread_local bool is_event_loop;
+// NULL unless reports are wanted.
+static const char *report_path;
+
+__attribute__((constructor)) static void read_environment(void) {
+    report_path = getenv("MARTLET_BLOCKING_CALLS");
+}
 
 // NULL for a thread that may block.
 static const char *thread_kind(void) {
@@ -39,11 +47,9 @@ static const char *thread_kind(void) {
     return swift_task_getJobTaskId(task) == 1 ? "main task" : "task";
 }
 
-static void report(const char *call) {
-    const char *kind = thread_kind();
-    const char *path = getenv("MARTLET_BLOCKING_CALLS");
-    if (kind == NULL || path == NULL) return;
-    FILE *file = fopen(path, "ae");
+__attribute__((noinline)) static void report(const char *call, const char *kind) {
+    if (kind == NULL || report_path == NULL) return;
+    FILE *file = fopen(report_path, "ae");
     if (file == NULL) return;
     void *frames[frames_max];
     int count = backtrace(frames, frames_max);
@@ -75,7 +81,7 @@ static bool needs_resolver(const char *host) {
     type __wrap_##name parameters { \
         type result = __real_##name arguments; \
         int code = errno; \
-        if (blocks) report(#name); \
+        if (report_path != NULL && (blocks)) report(#name, thread_kind()); \
         errno = code; \
         return result; \
     }
@@ -122,3 +128,27 @@ int __wrap_epoll_wait(int set, struct epoll_event *events, int count, int timeou
     is_event_loop = true;
     return __real_epoll_wait(set, events, count, timeout);
 }
+
+typedef void fatal_error_reporter(const char *prefix, int prefix_size, const char *text,
+                                  int text_size, const char *file, int file_size, uint32_t line,
+                                  uint32_t flags);
+fatal_error_reporter __real__swift_stdlib_reportFatalErrorInFile;
+void __wrap__swift_stdlib_reportFatalErrorInFile(const char *prefix, int prefix_size,
+                                                 const char *text, int text_size, const char *file,
+                                                 int file_size, uint32_t line, uint32_t flags) {
+    char message[400];
+    snprintf(message, sizeof message, "%.*s:%u: %.*s: %.*s", file_size, file, line, prefix_size,
+             prefix, text_size, text);
+    message[strcspn(message, "\t\n")] = '\0';
+    report(message, "trap");
+    __real__swift_stdlib_reportFatalErrorInFile(prefix, prefix_size, text, text_size, file,
+                                                file_size, line, flags);
+}
+
+// Swift's runtime ends the process so after an overlapping access.
+void __real_abort(void);
+void __wrap_abort(void) {
+    report("abort", "trap");
+    __real_abort();
+}
+#endif

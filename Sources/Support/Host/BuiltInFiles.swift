@@ -1,7 +1,6 @@
 package import Basics
-import CBuiltIn
+import CMartlet
 import Glibc
-package import Host
 
 /// The files that `tools/package` links into the static program, by relative path. An ordinary
 /// build has none, and finds them on the host.

@@ -1,5 +1,3 @@
-public import Basics
-
 /// Files as people's editors and shells save them.
 public enum UserFile {
     /// The text as UTF-8 without a byte order mark. UTF-16, which PowerShell writes, and UTF-32 are
