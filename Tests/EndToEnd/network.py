@@ -13,6 +13,7 @@ import threading
 import unittest
 
 from cluster import Cluster, run, wait_for
+from processes import ending_with
 
 # Answers on TCP and UDP port 8080 with its name and the client's address, and echoes on 8081.
 SERVER = """
@@ -71,12 +72,12 @@ class Place:
         with self.open_socket(kind, seconds, family) as client:
             return exchange(client, address, port)
 
-    def wait(self, expected, address, port=80, kind=socket.SOCK_STREAM):
+    def wait(self, expected, address, port=80, kind=socket.SOCK_STREAM, seconds=30):
         def check():
             answer = self.ask(address, port, kind, seconds=0.5)
             assert answer[0] == expected, answer
             return answer
-        return wait_for(f"{expected} from {address}:{port}", check, seconds=30, every=0.05)
+        return wait_for(f"{expected} from {address}:{port}", check, seconds=seconds, every=0.05)
 
     def run(self, *command, **options):
         return run(["nsenter", f"--net=/proc/{self.pid}/ns/net", *command], **options)
@@ -103,13 +104,9 @@ def exchange(client, address, port):
 
 def find_process(tag):
     """The id of the process whose last argument this is."""
-    for path in pathlib.Path("/proc").glob("[0-9]*/cmdline"):
-        try:
-            if path.read_bytes().endswith(f"\0{tag}\0".encode()):
-                return int(path.parent.name)
-        except OSError:
-            continue
-    raise AssertionError(f"no process with the argument {tag}")
+    found = ending_with(tag)
+    assert found, f"no process with the argument {tag}"
+    return found[0]
 
 
 def start_neighbour(add_cleanup):

@@ -286,7 +286,9 @@ class Dashboard(DashboardTools, unittest.TestCase):
     def test_a_new_tab_takes_an_offer_that_comes_late(self):
         self.go("/r/namespaces")
         self.see("default")
-        tab = self.page.context.new_page()
+        with self.page.context.expect_page() as opened:
+            self.page.evaluate("void window.open('about:blank', '_blank', 'noopener')")
+        tab = opened.value
         self.addCleanup(tab.close)
         tab.add_init_script("""const post = BroadcastChannel.prototype.postMessage;
             BroadcastChannel.prototype.postMessage = function (message) {

@@ -1,9 +1,7 @@
 """Tokens, joining, renewal and removal of hosts, with direct routes and the process runtime."""
 
-import contextlib
 import json
 import os
-import pathlib
 import shutil
 import socket
 import ssl
@@ -16,6 +14,7 @@ from cluster import run, wait_for
 from etcd import Etcd
 from hosts import SWITCH, Lan
 from images import BUSYBOX, require_containerd
+from processes import ending_with
 
 PROCESS = ("--runtime", "process")
 long = unittest.skipUnless(os.environ.get("MARTLET_TEST_LONG"), "runs with tools/test --long")
@@ -31,11 +30,7 @@ def plant_certificate(host, server, end):
 
 def is_running(pod):
     """Whether the program of a `Machine.pod` runs."""
-    for path in pathlib.Path("/proc").glob("[0-9]*/cmdline"):
-        with contextlib.suppress(OSError):
-            if path.read_bytes().endswith(f"\0{pod}\0".encode()):
-                return True
-    return False
+    return bool(ending_with(pod))
 
 
 class JoinTests(unittest.TestCase):

@@ -14,6 +14,7 @@ import unittest
 
 from api_client import Client, kubeconfig_of
 from cluster import BINARIES, MARTLET, ROOT, Cluster, run, wait_for
+from processes import arguments, children
 
 PYTHON = os.environ.get("MARTLET_TEST_PYTHON", "python3")
 
@@ -253,14 +254,7 @@ class PlanTests(Simulated):
         asking.start()
 
         def worker():
-            for children in pathlib.Path(f"/proc/{server}/task").glob("*/children"):
-                try:
-                    for child in children.read_text().split():
-                        if b"plan-worker" in pathlib.Path(f"/proc/{child}/cmdline").read_bytes():
-                            return int(child)
-                except OSError:
-                    continue  # The thread has ended.
-            return None
+            return next((pid for pid in children(server) if "plan-worker" in arguments(pid)), None)
 
         os.kill(wait_for("the plan's process", worker, every=0.005), signal.SIGKILL)
         asking.join()

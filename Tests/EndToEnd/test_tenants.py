@@ -12,9 +12,10 @@ import threading
 import unittest
 from concurrent.futures import ThreadPoolExecutor
 
-from cluster import wait_for
+from cluster import is_quick, wait_for
 from hosts import Lan
 from ingress_objects import ingress
+from processes import family
 
 RUN_ALONE = True
 MEMORY_CAP_KB = 1_000_000
@@ -134,34 +135,14 @@ class MemoryCap(threading.Thread):
         super().__init__(daemon=True)
         self.root, self.peaks, self.done = server.process.pid, {}, threading.Event()
 
-    def family(self, pid):
-        yield pid
-        # A process or thread may end at any time.
-        with contextlib.suppress(OSError):
-            for task in os.listdir(f"/proc/{pid}/task"):
-                with contextlib.suppress(OSError):
-                    children = pathlib.Path(f"/proc/{pid}/task/{task}/children").read_text()
-                    for child in children.split():
-                        yield from self.family(int(child))
-
     def measure(self):
-        for pid in self.family(self.root):
+        for pid in family(self.root):
             with contextlib.suppress(OSError):
                 status = pathlib.Path(f"/proc/{pid}/status").read_text()
                 if peak := re.match(r"(?s)Name:\tmartlet\n.*VmHWM:\s*(\d+)", status):
                     self.peaks[pid] = int(peak[1])
                     if self.peaks[pid] > MEMORY_CAP_KB:
                         os.kill(pid, signal.SIGKILL)
-
-    def first_by_command(self):
-        """Each Martlet process. A child that has not yet run its program looks like its parent."""
-        found = {}
-        for pid in self.family(self.root):
-            with contextlib.suppress(OSError):
-                if pathlib.Path(f"/proc/{pid}/comm").read_text() == "martlet\n":
-                    found.setdefault(pathlib.Path(f"/proc/{pid}/cmdline").read_bytes(), pid)
-        found.pop(b"", None)
-        return found
 
     def run(self):
         while not self.done.wait(0.2):
@@ -183,6 +164,8 @@ class Tenants(unittest.TestCase):
         self.quiet.create(item("Service", "site", spec={
             "selector": {"app": "site"}, "ports": [{"port": 80, "targetPort": 8000}]}))
         self.web = self.server.pod("web", "server")
+        # Only the optimized program is held to a time; a quick build must not hang.
+        self.seconds = 120 if is_quick() else 30
 
     def create_all(self, objects):
         for body in objects:
@@ -217,11 +200,11 @@ class Tenants(unittest.TestCase):
         wait_for("the new route", lambda: user.browse(name + ".test") == 200)
         address = user.create(item("Service", name, spec={
             "selector": {"app": "web"}, "ports": [{"port": 80, "targetPort": 8080}]}))
-        self.server.wait("web", address["spec"]["clusterIP"])
-        self.laptop.wait("web", self.web, 8080)
+        self.server.wait("web", address["spec"]["clusterIP"], seconds=self.seconds)
+        self.laptop.wait("web", self.web, 8080, seconds=self.seconds)
         user.create(item("NetworkPolicy", name, NETWORKING,
                          spec={"podSelector": {"matchLabels": {"app": "web"}}}))
-        self.laptop.wait("dropped", self.web, 8080)
+        self.laptop.wait("dropped", self.web, 8080, seconds=self.seconds)
         self.assertEqual(user.ask("DELETE", f"{user.path('NetworkPolicy')}/{name}")[0], 200)
         user.create(pod(name, "true", restartPolicy="Never"))
         wait_for("the new pod's node",
@@ -230,7 +213,7 @@ class Tenants(unittest.TestCase):
     def test_the_costliest_objects_do_not_stop_another_namespace(self):
         self.work_quietly("before")
         cap = MemoryCap(self.server)
-        processes = cap.first_by_command()
+        processes = set(family(cap.root))
         self.assertGreaterEqual(len(processes), 5)
         cap.start()
         self.addCleanup(cap.done.set)
@@ -250,4 +233,4 @@ class Tenants(unittest.TestCase):
         cap.measure()
         print(f"{rounds} rounds; peak memory in MB:", [kb // 1000 for kb in cap.peaks.values()])
         self.assertLess(max(cap.peaks.values()), MEMORY_CAP_KB)
-        self.assertEqual(cap.first_by_command(), processes, self.server.logs())
+        self.assertEqual(set(family(cap.root)), processes, self.server.logs())

@@ -13,7 +13,7 @@ import sys
 import time
 from collections.abc import Callable
 from concurrent.futures import ThreadPoolExecutor
-from contextlib import ExitStack, closing, suppress
+from contextlib import ExitStack, closing
 from pathlib import Path
 from queue import SimpleQueue
 
@@ -21,19 +21,13 @@ sys.path.append(str(Path(__file__).resolve().parents[1] / "comparisons"))
 
 from api_http2 import Client, Watch, protobuf_pod  # noqa: E402
 from cluster import wait_for  # noqa: E402
-from crd import create, family  # noqa: E402
+from crd import create  # noqa: E402
 from kube_compare_servers import Server, missing_peer, peer_versions, start_servers  # noqa: E402
+from processes import family  # noqa: E402
 from ratio_plot import Ratio, plot  # noqa: E402
 
 CORE = "/api/v1/namespaces/bench"
 TURNS = 4
-
-
-def is_server(pid: int) -> bool:
-    """False for a short-lived child, such as nft."""
-    with suppress(OSError):
-        return Path(f"/proc/{pid}/comm").read_text().strip() in ("martlet", "kube-apiserver")
-    return False
 
 
 class System:
@@ -45,7 +39,7 @@ class System:
         self.context = ssl.create_default_context(cafile=server.authority)
         self.headers = {"Authorization": "Bearer " + self.make_token(), "User-Agent": "bench",
                         "Content-Type": "application/json"}
-        self.pids = [pid for pid in family(server.pid) if is_server(pid)] + server.store_pids
+        self.pids = family(server.pid) + server.store_pids
         self.watches: list[http.client.HTTPResponse] = []
         self.watchers: list[http.client.HTTPSConnection] = []
         self.http2 = Client(server.connection.port, server.authority, self.headers["Authorization"])

@@ -15,6 +15,7 @@ sys.path.append(str(Path(__file__).resolve().parents[1] / "comparisons"))
 from bench_store import cpu_seconds  # noqa: E402
 from cluster import wait_for  # noqa: E402
 from kube_compare_servers import Server, missing_peer, start_servers  # noqa: E402
+from processes import family  # noqa: E402
 
 DEFINITIONS = "/apis/apiextensions.k8s.io/v1/customresourcedefinitions"
 ROUTES = "/apis/gateway.networking.k8s.io/v1/namespaces/default/httproutes"
@@ -22,12 +23,6 @@ ROUTE = {"apiVersion": "gateway.networking.k8s.io/v1", "kind": "HTTPRoute", "spe
     "parentRefs": [{"name": "gateway"}], "hostnames": ["shop.example.com"],
     "rules": [{"matches": [{"path": {"type": "PathPrefix", "value": f"/{name}"}}],
                "backendRefs": [{"name": name, "port": 8080}]} for name in ("cart", "search")]}}
-
-
-def family(pid: int) -> list[int]:
-    children = [int(child) for path in Path(f"/proc/{pid}/task").glob("*/children")
-                for child in path.read_text().split()]
-    return [pid, *(member for child in children for member in family(child))]
 
 
 def private_mib(server: Server) -> float:

@@ -17,6 +17,7 @@ import subprocess
 import sys
 import time
 
+import processes
 from cluster import Cluster, wait_for
 from images import BUSYBOX
 from kubelets import SETTINGS, private_cgroups, sysctl_mounts
@@ -35,12 +36,7 @@ def run_confined(arguments: list[str]) -> int:
 
 def sleepers() -> list[int]:
     """The pods' processes. This PID namespace has no others with their command."""
-    found = []
-    for path in pathlib.Path("/proc").glob("[0-9]*/cmdline"):
-        with contextlib.suppress(OSError):
-            if path.read_text().split("\0")[:-1] == COMMAND:
-                found.append(int(path.parent.name))
-    return found
+    return [pid for pid in processes.ending_with(*COMMAND) if processes.arguments(pid) == COMMAND]
 
 
 def pod(number: int) -> dict[str, object]:

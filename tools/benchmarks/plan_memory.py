@@ -8,6 +8,7 @@ import os
 import pathlib
 import time
 
+import processes
 from api_client import Client
 from cluster import MARTLET, Cluster, run, wait_for
 from plan import deployment, fill
@@ -21,10 +22,7 @@ def megabytes(pid: int, field: str) -> float:
 
 
 def workers(server: int) -> list[int]:
-    children = [child for path in pathlib.Path(f"/proc/{server}/task").glob("*/children")
-                for child in path.read_text().split()]
-    return [int(child) for child in children
-            if b"plan-worker" in pathlib.Path(f"/proc/{child}/cmdline").read_bytes()]
+    return [pid for pid in processes.children(server) if "plan-worker" in processes.arguments(pid)]
 
 
 def measure(cluster: Cluster, title: str, manifests: dict[str, object], count: int) -> None:

@@ -16,8 +16,9 @@ from typing import Any
 sys.path.append(str(Path(__file__).resolve().parents[1] / "comparisons"))
 
 from cluster import MARTLET, wait_for  # noqa: E402
-from crd import create, family  # noqa: E402
+from crd import create  # noqa: E402
 from kube_compare_servers import Server, missing_peer, peer, start_servers  # noqa: E402
+from processes import family  # noqa: E402
 
 __all__ = ["Server", "missing_peer"]
 
