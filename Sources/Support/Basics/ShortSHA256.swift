@@ -31,9 +31,7 @@ package enum ShortSHA256 {
         for block in stride(from: 0, to: padded.count, by: 64) {
             compress(padded[block..<(block + 64)], &state)
         }
-        return state.flatMap { word in
-            (0..<4).map { UInt8(truncatingIfNeeded: word >> UInt32(24 - 8 * $0)) }
-        }
+        return (0..<32).map { UInt8(truncatingIfNeeded: state[$0 / 4] >> (24 - $0 % 4 * 8)) }
     }
 
     private static func compress(_ block: ArraySlice<UInt8>, _ state: inout [UInt32]) {
@@ -51,19 +49,18 @@ package enum ShortSHA256 {
             let second = rotate(late, 17) ^ rotate(late, 19) ^ late >> 10
             words[index] = words[index - 16] &+ first &+ words[index - 7] &+ second
         }
-        var work = state
+        var (a, b, c, d) = (state[0], state[1], state[2], state[3])
+        var (e, f, g, h) = (state[4], state[5], state[6], state[7])
         for index in 0..<64 {
-            let choice = work[4] & work[5] ^ ~work[4] & work[6]
-            let majority = work[0] & work[1] ^ work[0] & work[2] ^ work[1] & work[2]
-            let sum1 = rotate(work[4], 6) ^ rotate(work[4], 11) ^ rotate(work[4], 25)
-            let sum0 = rotate(work[0], 2) ^ rotate(work[0], 13) ^ rotate(work[0], 22)
-            let one = work[7] &+ sum1 &+ choice &+ constants[index] &+ words[index]
-            work = [
-                one &+ sum0 &+ majority, work[0], work[1], work[2], work[3] &+ one, work[4],
-                work[5], work[6],
-            ]
+            let choice = e & f ^ ~e & g
+            let majority = a & b ^ a & c ^ b & c
+            let sum1 = rotate(e, 6) ^ rotate(e, 11) ^ rotate(e, 25)
+            let sum0 = rotate(a, 2) ^ rotate(a, 13) ^ rotate(a, 22)
+            let one = h &+ sum1 &+ choice &+ constants[index] &+ words[index]
+            (e, f, g, h) = (d &+ one, e, f, g)
+            (a, b, c, d) = (one &+ sum0 &+ majority, a, b, c)
         }
-        for index in 0..<8 { state[index] &+= work[index] }
+        for (index, word) in [a, b, c, d, e, f, g, h].enumerated() { state[index] &+= word }
     }
 
     private static func rotate(_ word: UInt32, _ count: UInt32) -> UInt32 {

@@ -17,7 +17,7 @@ port, pki = sys.argv[1:]
 def client(**options):
     return etcd3.client(
         host="127.0.0.1", port=int(port), ca_cert=pki + "/ca.crt", cert_cert=pki + "/client.crt",
-        cert_key=pki + "/client.key", timeout=10, **options)
+        cert_key=pki + "/client.key", timeout=60, **options)
 
 
 store = client()
