@@ -58,7 +58,8 @@ class Etcd:
                 [self.program, "--name", f"m{index}", "--data-dir", self.path(f"m{index}"),
                  "--listen-client-urls", url, "--advertise-client-urls", url,
                  "--listen-peer-urls", peers[index], "--initial-advertise-peer-urls", peers[index],
-                 "--initial-cluster", names, *secure, *self.flags], stdout=log, stderr=log)
+                 "--initial-cluster", names, *secure, *self.flags], stdout=log, stderr=log,
+                start_new_session=True)
             log.close()
         self.wait()
 

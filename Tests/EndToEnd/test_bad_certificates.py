@@ -257,7 +257,8 @@ class StrangePeerTests(unittest.TestCase):
         path = f"{cluster.scratch}/log-{number}"
         with open(path, "w") as out:
             server = subprocess.Popen([MARTLET, "server", "--data-dir", cluster.directory,
-                                       "--replica", str(number)], stdout=out, stderr=out)
+                                       "--replica", str(number)], stdout=out, stderr=out,
+                                      start_new_session=True)
         self.servers.append(server)
         return path
 

@@ -68,7 +68,7 @@ class Members:
         self.processes[number] = subprocess.Popen(
             [MARTLET, "server", *(arguments or self.arguments(number))], stdout=log, stderr=log,
             env={**os.environ, **self.environment, **(environment or {})}, cwd=self.folder,
-            preexec_fn=self.before.get(number))
+            preexec_fn=self.before.get(number), start_new_session=True)
         log.close()
 
     def start_all(self):

@@ -334,7 +334,7 @@ class MixedReleaseTests(unittest.TestCase):
         def start(program, number):
             process = subprocess.Popen(
                 [program, "server", "--data-dir", cluster.directory, "--replica", str(number)],
-                stderr=subprocess.DEVNULL)
+                stderr=subprocess.DEVNULL, start_new_session=True)
             self.addCleanup(process.wait)
             self.addCleanup(process.terminate)
             return process

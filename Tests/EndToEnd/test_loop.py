@@ -16,6 +16,8 @@ from checks.graph import reachable, read_graph
 from testing.selection import INPUTS, SHARED_INPUTS, affected_tests, all_tests, matching_tests
 from testing.unit import Counts, count
 
+# It compiles a package while other modules run.
+EXTRA_SECONDS = 300
 MANIFEST = """// swift-tools-version: 6.2
 import PackageDescription
 

@@ -99,7 +99,7 @@ class RunbookTests(unittest.TestCase):
         terminal = f"{self.folder}/terminal-{len(self.started)}"
         with open(terminal, "w") as out:
             process = subprocess.Popen(words, cwd=self.folder, env=self.environment(), stdout=out,
-                                       stderr=out)
+                                       stderr=out, start_new_session=True)
         self.started.append(process)
         if words[1] == "up":
             try:

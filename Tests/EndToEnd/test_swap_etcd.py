@@ -31,7 +31,7 @@ def swap(etcd, *only):
         flags = old.args[old.args.index("--name"):]
         with open(etcd.path(f"m{index}.log"), "ab") as log:
             etcd.processes[index] = subprocess.Popen(
-                [MARTLET, "server", *flags], stdout=log, stderr=log)
+                [MARTLET, "server", *flags], stdout=log, stderr=log, start_new_session=True)
 
 
 def files(etcd):
