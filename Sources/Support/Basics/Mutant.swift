@@ -67,6 +67,9 @@ public enum Mutant: UInt8, Sendable, CaseIterable {
     case defragmentDropsBacklog
     // Packed chunks
     case snapshotOmitsPacked
+    // The cluster's version, and evidence about files
+    case versionRaisedEarly
+    case tornKeyspaceTrusted
 
     #if MUTANTS
         /// Set once, before anything runs. The text is looked for in released programs.
