@@ -29,7 +29,7 @@ final class CoreFixture {
         settings.hashCheckMilliseconds = 0
         adjust(&settings)
         let opened = try ReplicaOpening(settings).open()
-        environment = RecordingEnvironment(opened.log)
+        environment = RecordingEnvironment(opened.log, opened.directory)
         core = ReplicaCore(
             settings, opened, environment: environment,
             now: MonotonicTime(nanoseconds: 5_000_000_000))
@@ -45,8 +45,10 @@ final class CoreFixture {
     /// A round, and further ones until the log has written everything.
     func step(_ inputs: [ReplicaInput] = []) throws {
         try core.step(inputs, now: now)
+        try core.checkInvariants()
         while !environment.works.isEmpty {
             try core.step(try environment.finishLog(), now: now)
+            try core.checkInvariants()
         }
     }
 

@@ -19,7 +19,7 @@ import Testing
         try fixture.step([fixture.announcement(1)])
         try fixture.tick(5)
         #expect(keyspace.fileUsage().bytesInUse == plain)
-        try fixture.step([fixture.announcement(from: 3, 1)])
+        try fixture.step([fixture.announcement(from: 3, 4 << 16 | 3)])
         try fixture.tick(5)
         #expect(keyspace.fileUsage().bytesInUse < plain / 3)
     }

@@ -23,8 +23,13 @@ final class RecordingEnvironment: ReplicaEnvironment, @unchecked Sendable {
     /// Entries whose snapshot files were removed, each for itself.
     private(set) var removedSnapshots: [UInt64] = []
 
-    init(_ log: WriteAheadLog) {
+    private let directory: ReplicaDirectory
+    var versionFailure: ReplicaFailure?
+    private(set) var snapshotReceivers: [UInt64] = []
+
+    init(_ log: WriteAheadLog, _ directory: ReplicaDirectory) {
         wal = log
+        self.directory = directory
     }
 
     /// What waits is written and synced. Returns what the core hears of it.
@@ -99,6 +104,11 @@ final class RecordingEnvironment: ReplicaEnvironment, @unchecked Sendable {
     func archivedIndex() -> UInt64 { archived }
     func diskSpace() -> DiskSpace? { disk }
 
+    func store(_ version: ClusterVersion) throws(ReplicaFailure) {
+        if let versionFailure { throw versionFailure }
+        try directory.store(version)
+    }
+
     func serve(_ reads: [PendingRead], _ keyspace: Keyspace) {
         for read in reads { read.done(.success(keyspace)) }
     }
@@ -109,7 +119,7 @@ final class RecordingEnvironment: ReplicaEnvironment, @unchecked Sendable {
     func readLog(_ read: StoredRead, through last: UInt64) {}
     func sendSnapshot(
         of keyspace: Keyspace, to member: ReplicaMember, term: UInt64, oldest: UInt64
-    ) {}
+    ) { snapshotReceivers.append(member.id) }
     func removeSentSnapshots(behind index: UInt64) throws(ReplicaFailure) {}
     func replaceKeyspace(
         bySnapshot path: String, memberID: UInt64

@@ -104,10 +104,12 @@ import Testing
         try fixture.step([fixture.announcement(1)])
         #expect(try !isTaken(term: 1))
         try fixture.step([fixture.announcement(from: 3, 1)])
+        try fixture.tick()
+        try fixture.confirm()
         #expect(try !isTaken(term: 2))
         #expect(try isTaken(term: 1))
         let restarted = ReplicaMember(id: 3, name: "replica-3", peerHost: "", peerPort: 3)
-        try fixture.step([.greeted(restarted)])
-        #expect(try !isTaken(term: 1))
+        try fixture.step([.greeted(restarted), .peerDown(3)])
+        #expect(try isTaken(term: 1))
     }
 }

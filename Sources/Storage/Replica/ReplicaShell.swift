@@ -182,6 +182,8 @@ final class ReplicaShell: ReplicaEnvironment {
             ReplicaIdentity(clusterID: settings.clusterID, memberID: memberID, isJoining: true))
     }
 
+    func store(_ version: ClusterVersion) throws(ReplicaFailure) { try directory.store(version) }
+
     func noteDivergence(_ reason: String) throws(ReplicaFailure) {
         try directory.noteDivergence(reason)
     }

@@ -20,7 +20,7 @@ public struct MemoryWindow {
     private let bytesMax: Int
     /// Entries of a generation.
     private let countMax: Int
-    /// Oldest first.
+    /// Oldest first. Each ends at an applied entry that Raft has in memory.
     private var whole: [Generation] = []
     private var wholeBytes = 0
     private var bytes = 0
@@ -50,6 +50,15 @@ public struct MemoryWindow {
         bytes = 0
         count = 0
         return true
+    }
+
+    func check(first: UInt64, applied: UInt64) throws(BrokenInvariant) {
+        try require(
+            whole.allSatisfy { first <= $0.last && $0.last <= applied },
+            "the window counts only applied entries that are in memory")
+        try require(
+            wholeBytes == whole.reduce(0) { $0 + $1.bytes },
+            "the window's size is that of its parts")
     }
 
     /// The index up to which entries can go now, if any.

@@ -6,7 +6,7 @@ extension ReplicaCore {
     func readdress() {
         var members: ClusterMembers = cluster
         for position in members.members.indices { readdress(&members.members[position]) }
-        addressed = members
+        peers.addressed = members
     }
 
     /// Up to release 0.3 a member could be moved by the others' flags alone, which left the stored
@@ -15,7 +15,7 @@ extension ReplicaCore {
     func readdress(_ member: inout ReplicaMember) {
         let isConfigured: Bool =
             !settings.followsStoredAddresses || Mutant.isOn(.updateIgnored)
-            || firstAddresses.member(member.id)?.peerAddress == member.peerAddress
+            || peers.firstAddresses.member(member.id)?.peerAddress == member.peerAddress
         if let known = settings.members.first(where: { $0.name == member.name }) {
             if isConfigured {
                 (member.peerHost, member.peerPort) = (known.peerHost, known.peerPort)
@@ -23,19 +23,11 @@ extension ReplicaCore {
             if isConfigured || member.name == settings.name { member.clientURLs = known.clientURLs }
         }
         // A member that has moved knows best where its clients find it.
-        if let own = announced[member.id], !own.clientURLs.isEmpty,
+        if let own = peers.hellos[member.id], !own.clientURLs.isEmpty,
             member.clientURLs.isEmpty || own.peerAddress == member.peerAddress
         {
             member.clientURLs = own.clientURLs
         }
-    }
-
-    /// The member with the address at which it is dialled now.
-    func dialled(_ member: ReplicaMember) -> ReplicaMember {
-        guard let detour = detours[member.id] else { return member }
-        var moved: ReplicaMember = member
-        (moved.peerHost, moved.peerPort) = (detour.peerHost, detour.peerPort)
-        return moved
     }
 
     /// Dials a member that does not answer at its stored address and at the one in its hello, in
@@ -43,14 +35,15 @@ extension ReplicaCore {
     /// not even to be sent the entry that records the move.
     func tryOtherAddresses() {
         guard settings.followsStoredAddresses else { return }
-        let before: [UInt64: ReplicaMember] = detours
-        detours = detours.filter { cluster.member($0.key) != nil }
-        for member in addressed.members where !environment.isUp(member.id) {
-            guard detours.removeValue(forKey: member.id) == nil, let own = announced[member.id],
+        let before: [UInt64: ReplicaMember] = peers.otherAddresses
+        peers.otherAddresses = peers.otherAddresses.filter { cluster.member($0.key) != nil }
+        for member in peers.addressed.members where !environment.isUp(member.id) {
+            guard peers.otherAddresses.removeValue(forKey: member.id) == nil,
+                let own = peers.hellos[member.id],
                 own.peerAddress != member.peerAddress
             else { continue }
-            detours[member.id] = own
+            peers.otherAddresses[member.id] = own
         }
-        if detours != before { connect() }
+        if peers.otherAddresses != before { connect() }
     }
 }

@@ -1,23 +1,17 @@
-/// Members tell each other what they can do and what they are busy with. Nothing of it is stored,
-/// and what a member said counts until it says something else or connects anew.
-extension ReplicaCore {
-    /// Announcements are repeated, because a broken connection may lose one.
-    private static let repeatTicks: UInt64 = 100
+import Raft
 
+/// Members tell each other what they can do and what they are busy with. What a member said counts
+/// until it says something else or connects anew.
+extension ReplicaCore {
     var ownAnnouncement: Announcement {
         var own: Announcement = .readsOrigins
-        if doAllReadOrigins { own.insert(.takesOrigins) }
+        if version.stored >= .origins { own.insert(.takesOrigins) }
         if canLead { own.insert(.canLead) }
         if freePages.isWanted { own.insert(.wantsToDefragment) }
         if freePages.isRunning { own.insert(.isDefragmenting) }
         own.priority = settings.leaderPriority
+        own.clusterVersion = version.stored
         return own
-    }
-
-    var doAllReadOrigins: Bool {
-        cluster.members.allSatisfy { member in
-            member.id == memberID || heard[member.id]?.contains(.readsOrigins) == true
-        }
     }
 
     func announce(to peer: UInt64) {
@@ -28,9 +22,13 @@ extension ReplicaCore {
     /// Called on each tick.
     func announceIfDue() {
         let own: Announcement = ownAnnouncement
-        guard own != told || ticks % Self.repeatTicks == 0 else { return }
-        told = own
-        heard = heard.filter { cluster.member($0.key) != nil || environment.isUp($0.key) }
-        for member in cluster.members where member.id != memberID { announce(to: member.id) }
+        // A new member gets no snapshot until it has been heard.
+        let interval: UInt64 = raft?.isBlank == true ? electionTicks : Announcements.repeatTicks
+        guard own != announcements.told || ticks % interval == 0 else { return }
+        announcements.told = own
+        announcements.keep { cluster.member($0) != nil || environment.isUp($0) }
+        for peer in cluster.members + peers.remotes where peer.id != memberID {
+            announce(to: peer.id)
+        }
     }
 }

@@ -95,9 +95,9 @@ extension ReplicaCore {
         space.remindAt = time
         settings.notice("stepped aside for lack of space; the other replicas take the writes")
         leaveService()
+        guard !Mutant.isOn(.asideKeepsWrites) else { return }
         waiting.failAll(.leaderChanged)
         asked.failAll(.leaderChanged)
-
     }
 
     private func handOverForSpace() {

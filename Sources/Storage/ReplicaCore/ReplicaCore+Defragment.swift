@@ -1,21 +1,8 @@
 import Keyspace
 
-/// How near an automatic defragmentation is.
-struct FreePageWatch {
-    /// Checks in a row that found most of the file free; negative during the pause after a run.
-    var checks: Int = 0
-    var isRunning: Bool = false
-
-    /// The others are told one check before it may begin.
-    var isWanted: Bool { checks >= 6 }
-    var isDue: Bool { checks >= 7 }
-}
-
 /// A replica defragments its file when most of it is free. Members take turns, by their ids, so
 /// that only one disk at a time is busy with it. Two at once would be slower, and no less safe.
 extension ReplicaCore {
-    private static let pauseChecks: Int = 120
-
     /// Called on each tick.
     func watchFreePages() {
         let interval: UInt64 =
@@ -25,7 +12,7 @@ extension ReplicaCore {
         guard freePages.checks < 0 || isMostlyFree else { return freePages.checks = 0 }
         freePages.checks += 1
         guard freePages.isDue, isTurnToDefragment else { return }
-        freePages = FreePageWatch(checks: -Self.pauseChecks, isRunning: true)
+        freePages.beginRun()
         environment.defragment(keyspace)
     }
 
@@ -37,7 +24,7 @@ extension ReplicaCore {
     }
 
     private var isTurnToDefragment: Bool {
-        !heard.contains { peer, said in
+        !announcements.heard.contains { peer, said in
             let isAhead: Bool = peer < memberID && said.contains(.wantsToDefragment)
             return (isAhead || said.contains(.isDefragmenting)) && environment.isUp(peer)
         }

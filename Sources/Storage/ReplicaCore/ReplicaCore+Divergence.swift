@@ -2,18 +2,6 @@ import Basics
 import Keyspace
 import Raft
 
-/// A replica whose state is not what most replicas have at the same entry.
-///
-/// Nothing of it is shown from the moment that this is known, across restarts (the directory has a
-/// note), until the leader's snapshot has taken the place of the state. The log is as good as it
-/// was: the replica goes on to vote and to acknowledge. Its own snapshot files may be of the wrong
-/// state; they go with it.
-struct Divergence {
-    /// Members whose state is the majority's: one of them has to lead.
-    var heirs: [UInt64] = []
-    var heirsTried = 0
-}
-
 extension ReplicaCore {
     func diverged(_ reason: String, heirs: [UInt64]) throws(ReplicaFailure) {
         guard divergence == nil else { return }
@@ -24,7 +12,7 @@ extension ReplicaCore {
         divergence = Divergence(heirs: heirs.filter { $0 != memberID })
         environment.publish(nil)
         keyspace.stopWatches()
-        resignLeases()
+        if !Mutant.isOn(.divergentKeepsLeases) { resignLeases() }
         reads.failAll(.noLeader)
         waiting.failAll(.leaderChanged)
         try advanceDivergence()

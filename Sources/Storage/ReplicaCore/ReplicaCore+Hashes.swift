@@ -2,16 +2,6 @@ import Basics
 import Keyspace
 import Raft
 
-/// When the next comparison of hashes is due, and what came of the last ones.
-struct HashChecks {
-    var comparison = HashComparison()
-    /// The state's hash at the last check that this leader asked for.
-    var lastAsked: UInt64?
-    var nextAsk = MonotonicTime(nanoseconds: 0)
-    /// A change of the alarm is on its way.
-    let isAlarmAsked = Locked(false)
-}
-
 extension ReplicaCore {
     /// Of no member: nobody can say which one it is. etcd raises it with id 0 as well.
     private static let corruptAlarm = ClusterAlarm(memberID: 0, kind: .corrupt)
@@ -80,7 +70,7 @@ extension ReplicaCore {
                 : "all replicas' states agree: clearing the alarm CORRUPT")
         let alarm = Self.corruptAlarm
         let change = AlarmChange(isRaised: isRaised, memberID: alarm.memberID, kind: alarm.kind)
-        newWrites.append(
+        queued.writes.append(
             PendingWrite(
                 payload: Command.alarm(change).encode(),
                 deadline: now.advanced(milliseconds: settings.requestMilliseconds)
@@ -91,7 +81,7 @@ extension ReplicaCore {
     private func report(_ report: HashReport) {
         // Nobody waits for it: a report that gets lost leaves this check open.
         guard raft?.leader != 0 else { return }
-        newWrites.append(
+        queued.writes.append(
             PendingWrite(
                 payload: Command.hashReport(report).encode(),
                 deadline: now.advanced(milliseconds: settings.requestMilliseconds),

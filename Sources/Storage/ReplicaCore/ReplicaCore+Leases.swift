@@ -2,54 +2,19 @@ import Basics
 import Keyspace
 import Raft
 
-/// When a quorum last confirmed that this replica leads, as of when it was asked.
-struct LeadershipProof {
-    private var begun: MonotonicTime?
-    /// The question that is under way, to be answered as a read.
-    var asked: (token: UInt64, at: MonotonicTime)?
-
-    /// Returns whether it was the question.
-    mutating func confirmed(_ token: UInt64) -> Bool {
-        guard let asked, asked.token == token else { return false }
-        begun = asked.at
-        self.asked = nil
-        return true
-    }
-
-    mutating func abandoned(_ token: UInt64) {
-        if asked?.token == token { asked = nil }
-    }
-
-    func isFresh(_ now: MonotonicTime, _ milliseconds: UInt64) -> Bool {
-        Self.isWithin(milliseconds, begun, now)
-    }
-
-    private static func isWithin(
-        _ milliseconds: UInt64, _ start: MonotonicTime?, _ now: MonotonicTime
-    ) -> Bool {
-        start.map { now.milliseconds(since: $0) < milliseconds } ?? false
-    }
-
-    /// While it is kept alive, so that nobody waits for a quorum: as long as it is fresh, the next
-    /// one is asked for. What was asked too long ago is of no use any more.
-    func isDue(_ now: MonotonicTime, _ milliseconds: UInt64) -> Bool {
-        !isFresh(now, milliseconds / 4) && !Self.isWithin(milliseconds, asked?.at, now)
-    }
-}
-
 extension ReplicaCore {
     /// A new leader takes the leases over once it has applied what earlier leaders committed: the
     /// first entry of its own term comes behind all of that. What it has committed itself since may
     /// wait: under load there is always some.
     func activateLessor() {
         // Without a copy of Raft: every round comes by.
-        guard !isLessorActive, divergence == nil, raft?.role == .leader,
+        guard !leases.isActive, divergence == nil, raft?.role == .leader,
             keyspace.appliedTerm == raft?.term
         else { return }
-        guard case .success(let leases) = keyspace.leases() else { return }
-        lessor.promote(
-            leases, now: now, extendMilliseconds: settings.electionMilliseconds * 2)
-        isLessorActive = true
+        guard case .success(let stored) = keyspace.leases() else { return }
+        leases.lessor.promote(
+            stored, now: now, extendMilliseconds: settings.electionMilliseconds * 2)
+        leases.isActive = true
         submitQuestions()
     }
 
@@ -59,24 +24,24 @@ extension ReplicaCore {
     /// clock from its election on and knows of no renewal here. So a quorum must have confirmed the
     /// leadership within an election timeout; a new leader gives two on top.
     func answerLease(_ question: inout PendingQuestion) -> Bool {
-        guard isLessorActive else { return false }
-        if leadership.isDue(now, settings.electionMilliseconds) {
+        guard leases.isActive else { return false }
+        if leases.leadership.isDue(now, settings.electionMilliseconds) {
             let token = reads.ask([])
-            leadership.asked = (token, now)
+            leases.leadership.asked = (token, now)
             raft?.readIndex(token)
         }
-        guard leadership.isFresh(now, settings.electionMilliseconds) else { return false }
+        guard leases.leadership.isFresh(now, settings.electionMilliseconds) else { return false }
         switch question.question {
         case .leaseKeepAlive(let id):
-            switch lessor.keepAlive(id: id, now: now) {
+            switch leases.lessor.keepAlive(id: id, now: now) {
             case .none: return denyLease(&question)
             case .done(let seconds):
                 settings.metrics.leasesRenewed.add()
                 question.done(.success(seconds))
-            case .pending: renewals[id, default: []].append(question)
+            case .pending: leases.renewals[id, default: []].append(question)
             }
         case .leaseRemaining(let id):
-            guard let seconds = lessor.remainingSeconds(id: id, now: now) else {
+            guard let seconds = leases.lessor.remainingSeconds(id: id, now: now) else {
                 return denyLease(&question)
             }
             question.done(.success(seconds))
@@ -97,43 +62,28 @@ extension ReplicaCore {
 
     /// Renewals that the followers do not know of are asked of the next leader again.
     func resignLeases() {
-        lessor.demote()
-        isLessorActive = false
-        leadership = LeadershipProof()
-        for id in renewals.keys.sorted() { newQuestions += renewals[id] ?? [] }
-        renewals = [:]
-    }
-
-    func expireRenewals(_ error: StoreError) {
-        for id in renewals.keys.sorted() {
-            guard let waiting = renewals[id] else { continue }
-            for question in waiting where question.deadline <= now {
-                question.done(.failure(error))
-            }
-            let rest = waiting.filter { $0.deadline > now }
-            renewals[id] = rest.isEmpty ? nil : rest
-        }
+        queued.questions += leases.resign()
     }
 
     /// What is left of a lease, 0 if there is none; nil where that is not known.
     public func knownSeconds(ofLease id: Int64) -> Int64? {
-        isLessorActive ? lessor.remainingSeconds(id: id, now: now) ?? 0 : nil
+        leases.isActive ? leases.lessor.remainingSeconds(id: id, now: now) ?? 0 : nil
     }
 
     func noteLease(_ command: Command, _ result: CommandResult) {
-        guard isLessorActive else { return }
+        guard leases.isActive else { return }
         switch (command, result) {
         case (.leaseGrant, .lease(.success(let lease))):
-            lessor.granted(id: lease.id, ttlSeconds: lease.grantedTTLSeconds, now: now)
+            leases.lessor.granted(id: lease.id, ttlSeconds: lease.grantedTTLSeconds, now: now)
         case (.leaseRevoke(let id), .revision(.success)):
-            lessor.revoked(id: id)
-            for question in renewals.removeValue(forKey: id) ?? [] {
+            leases.lessor.revoked(id: id)
+            for question in leases.renewals.removeValue(forKey: id) ?? [] {
                 question.done(.failure(.leaseNotFound))
             }
         case (.leaseCheckpoint(let told), _):
             for lease in told {
-                guard let seconds = lessor.checkpointed(lease) else { continue }
-                for question in renewals.removeValue(forKey: lease.id) ?? [] {
+                guard let seconds = leases.lessor.checkpointed(lease) else { continue }
+                for question in leases.renewals.removeValue(forKey: lease.id) ?? [] {
                     settings.metrics.leasesRenewed.add()
                     question.done(.success(seconds))
                 }
@@ -151,19 +101,19 @@ extension ReplicaCore {
     /// A client's renewal may have come while a long round ran, by whose end nothing proves any
     /// more that this replica leads. It counts before the lease ends.
     private var isRenewalWaiting: Bool {
-        !newQuestions.isEmpty && !leadership.isFresh(now, settings.electionMilliseconds)
+        !queued.questions.isEmpty && !leases.leadership.isFresh(now, settings.electionMilliseconds)
     }
 
     /// Proposes the end of leases whose time is up, and tells followers of the remaining times.
     func expireLeases() {
-        guard isLessorActive, raft?.role == .leader, !isRenewalWaiting else { return }
+        guard leases.isActive, raft?.role == .leader, !isRenewalWaiting else { return }
         // In steps: with a tick, and the next ones when some of the last are applied, so that
         // clients' writes get between.
         let backlog = (self.raft?.lastIndex ?? 0) - keyspace.appliedIndex
         let limit = max(Self.revokesMin, Self.revokesMax - Int(clamping: backlog))
-        let expired = lessor.expired(now: now, limit: limit)
+        let expired = leases.lessor.expired(now: now, limit: limit)
         var payloads = expired.map { Command.leaseRevoke(id: $0).encode() }
-        let checkpoints = lessor.checkpoints(now: now)
+        let checkpoints = leases.lessor.checkpoints(now: now)
         if !checkpoints.isEmpty { payloads.append(Command.leaseCheckpoint(checkpoints).encode()) }
         for index in payloads.indices { stamp(&payloads[index]) }
         guard !payloads.isEmpty else { return }
@@ -171,7 +121,7 @@ extension ReplicaCore {
             settings.metrics.leasesExpired.add(expired.count)
             return
         }
-        lessor.notEnded(expired, now: now)
-        lessor.notTold(checkpoints)
+        leases.lessor.notEnded(expired, now: now)
+        leases.lessor.notTold(checkpoints)
     }
 }

@@ -2,17 +2,6 @@ import Basics
 import Keyspace
 import Raft
 
-/// How far a replica is that lost a part of its log to damage.
-struct LostTailRecovery {
-    enum State { case idle, asked, reached }
-
-    /// Set by the answer to the write.
-    let state = Locked(State.idle)
-    /// A snapshot file was begun when everything was here again.
-    var isSaving = false
-    var isSaved = false
-}
-
 extension ReplicaCore {
     /// Gets a write of its own into the log: once that is applied here, so is every entry that
     /// this replica can have acknowledged before, for they all stand before it in the leader's
@@ -32,11 +21,11 @@ extension ReplicaCore {
             settings.notice(
                 "the log is repaired up to entry \(raft.commitIndex): this replica votes again")
             state.withLock { $0 = .idle }
-            recovery.isSaved = false
+            if !Mutant.isOn(.repairSnapshotReused) { recovery.isSaved = false }
         case .idle:
             guard raft.leader != 0, raft.leader != memberID else { return }
             state.withLock { $0 = .asked }
-            newWrites.append(
+            queued.writes.append(
                 PendingWrite(
                     // Changes nothing, but is not empty, which no proposal may be.
                     payload: Command.leaseCheckpoint([]).encode(),

@@ -8,11 +8,11 @@ extension ReplicaCore {
         _ request: MemberRequest, deadline: MonotonicTime,
         _ done: @escaping @Sendable (Result<Int64, StoreError>) -> Void
     ) {
-        guard memberTask == nil else {
+        guard changes.task == nil else {
             let text = "etcdserver: another change of members is under way"
             return done(.failure(StoreError(.failedPrecondition, text)))
         }
-        memberTask = MemberTask(request: request, deadline: deadline, done: done)
+        changes.task = MemberTask(request: request, deadline: deadline, done: done)
         advanceMembers()
     }
 
@@ -96,7 +96,9 @@ extension ReplicaCore {
     }
 
     private func isTaken(_ host: String, _ port: Int, except id: UInt64) -> Bool {
-        addressed.members.contains { $0.id != id && $0.peerHost == host && $0.peerPort == port }
+        peers.addressed.members.contains {
+            $0.id != id && $0.peerHost == host && $0.peerPort == port
+        }
     }
 
     /// As etcd's strict check: those who stay and run must be a majority of those who stay.
@@ -116,8 +118,8 @@ extension ReplicaCore {
 
     /// An id that no member ever had.
     private func freshID() -> UInt64 {
-        idsMade += 1
-        var random = SeededRandom(seed: settings.seed ^ now.nanoseconds &+ idsMade)
+        changes.idsMade += 1
+        var random = SeededRandom(seed: settings.seed ^ now.nanoseconds &+ changes.idsMade)
         while true {
             let id = random.next()
             if id != 0, cluster.member(id) == nil { return id }
@@ -130,7 +132,7 @@ extension ReplicaCore {
         // Every tick asks; whoever does not lead needs no copy of Raft to know.
         guard raft?.role == .leader, raft?.canChangeMembers == true else { return }
         for var member in cluster.members where member.name == member.peerAddress {
-            let name = member.id == memberID ? settings.name : announced[member.id]?.name
+            let name = member.id == memberID ? settings.name : peers.hellos[member.id]?.name
             guard let name, cluster.member(named: name) == nil else { continue }
             member.name = name
             _ = raft?.proposeMembership(MemberTask.renewal(of: member, in: cluster.membership))
@@ -140,22 +142,22 @@ extension ReplicaCore {
 
     /// Takes the next step, if the last one is done.
     func advanceMembers() {
-        guard var task = memberTask, let raft else { return nameNewcomer() }
+        guard var task = changes.task, let raft else { return nameNewcomer() }
         if task.goal == nil, raft.canChangeMembers {
             do throws(StoreError) {
                 task.goal = try goal(of: task.request)
-                memberTask = task
+                changes.task = task
             } catch {
-                memberTask = nil
+                changes.task = nil
                 return task.done(.failure(error))
             }
         }
         switch task.next(cluster, raft.progress) {
         case .done(let id):
-            memberTask = nil
+            changes.task = nil
             task.done(.success(Int64(bitPattern: id)))
         case .wait where task.deadline <= now, .propose where task.deadline <= now:
-            memberTask = nil
+            changes.task = nil
             task.done(.failure(.timeout))
         case .propose(let change): _ = self.raft?.proposeMembership(change)
         case .wait: break

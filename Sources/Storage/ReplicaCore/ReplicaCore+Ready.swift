@@ -60,16 +60,18 @@ extension ReplicaCore {
         for read in ready.reads {
             reads.confirmed(read.token, index: read.index)
             noteCurrent(read.index)
-            settleInvitations(read.token, isConfirmed: true)
+            changes.confirmInvitation(read.token)
             sendStrangersAway(read.token)
-            if leadership.confirmed(read.token) { submitQuestions() }
+            version.answered(read.token, index: read.index)
+            if leases.leadership.confirmed(read.token) { submitQuestions() }
         }
         for token in ready.abandonedReads {
             reads.abandoned(token)
-            settleInvitations(token, isConfirmed: false)
-            if strangers?.question == token { strangers = nil }
-            leadership.abandoned(token)
+            changes.abandoned(token)
+            version.answered(token, index: nil)
+            leases.leadership.abandoned(token)
         }
+        if version.takeConfirmation(applied: applied) { raiseVersion() }
         resumeServiceIfCurrent()
         release(reads.takeReady(applied: applied))
     }
@@ -127,7 +129,9 @@ extension ReplicaCore {
         }
         if WakeBatch.whole({ answer(batch, results) }) { expireLeases() }
         if divergence != nil { waiting.skipped(through: last.index) }
-        if last.term > termBefore { repeatWrites(before: last.term) }
+        if last.term > termBefore, !Mutant.isOn(.lostWritesForgotten) {
+            repeatWrites(before: last.term)
+        }
         if memory.applied(entries) { trimMemory() }
     }
 
@@ -184,25 +188,22 @@ extension ReplicaCore {
 
     private func leaderChanged(_ change: LeaderChange) {
         if change.role != .leader {
-            resignLeases()
-            invitations = []
-            strangers = nil
-            memberTask?.done(.failure(.leaderChanged))
-            memberTask = nil
+            if !Mutant.isOn(.deposedKeepsLeases) { resignLeases() }
+            changes.resign()?.done(.failure(.leaderChanged))
         }
         settleTransfers(change.leader)
         guard change.leader != 0 else { return }
-        if change.leader != lastLeader { settings.metrics.leaderChanges.add() }
-        lastLeader = change.leader
+        if change.leader != handover.lastLeader { settings.metrics.leaderChanges.add() }
+        handover.lastLeader = change.leader
         let end = now.advanced(milliseconds: settings.electionMilliseconds)
-        asked.orphan(exceptTo: change.leader, until: end, held: &newQuestions)
+        asked.orphan(exceptTo: change.leader, until: end, held: &queued.questions)
         if Mutant.isOn(.repeatsAtElection) { repeatWrites(before: raft?.term ?? 0) }
-        newWrites = waiting.takeHeld() + newWrites
+        queued.writes = waiting.takeHeld() + queued.writes
         submitWrites()
         submitLateQuestions()
         submitQuestions()
-        settings.metrics.slowReadIndexes.add(reads.retry(into: &newReads))
-        submitReads()
+        settings.metrics.slowReadIndexes.add(reads.retry(into: &queued.reads))
+        if !Mutant.isOn(.retriedReadsStayQueued) { submitReads() }
     }
 
     func release(_ ready: [PendingRead]) {

@@ -8,19 +8,14 @@ import Raft
 /// attempt that has not been applied when an entry of a later term is, never will be. The argument
 /// is in docs/internals/store/availability.md.
 extension ReplicaCore {
-    enum OriginVerdict { case take, wait, refuse }
-
     /// The term for which writes to this leader get an origin; nil if it would not take them.
     func originTerm(for leader: UInt64) -> UInt64? {
-        heard[leader]?.contains(.takesOrigins) == true ? raft?.term : nil
+        announcements.heard[leader]?.contains(.takesOrigins) == true ? raft?.term : nil
     }
 
     /// As leader: whether a command with this origin may enter the log now.
-    func verdict(on origin: CommandOrigin) -> OriginVerdict {
-        guard raft?.role == .leader, raft?.term == origin.term else { return .refuse }
-        // An entry that is not applied yet may add a member that cannot read it.
-        guard raft?.canChangeMembers == true else { return .wait }
-        return doAllReadOrigins ? .take : .refuse
+    func takes(_ origin: CommandOrigin) -> Bool {
+        raft?.role == .leader && raft?.term == origin.term && version.stored >= .origins
     }
 
     /// Before a committed entry is applied: it may be a write whose index the leader never told.
@@ -38,7 +33,7 @@ extension ReplicaCore {
             waiting.takeProposed(before: term) + asked.takeWrites(before: term)
         guard !lost.isEmpty else { return }
         settings.metrics.proposalsRepeated.add(lost.count)
-        newWrites = lost + newWrites
+        queued.writes = lost + queued.writes
         submitWrites()
     }
 }

@@ -4,13 +4,13 @@ import Raft
 
 extension ReplicaCore {
     func submitWrites() {
-        guard !newWrites.isEmpty else { return }
+        guard !queued.writes.isEmpty else { return }
         // In place: nobody else has the payloads yet.
         if raft?.role == .leader {
-            for index in newWrites.indices { stamp(&newWrites[index].payload) }
+            for index in queued.writes.indices { stamp(&queued.writes[index].payload) }
         }
-        var writes = newWrites
-        newWrites = []
+        var writes = queued.writes
+        queued.writes = []
         guard divergence == nil, !isCutOff else {
             // What they answer would come from the wrong state, or never.
             for write in writes { write.done(.failure(.outOfService)) }
@@ -27,7 +27,7 @@ extension ReplicaCore {
         var payloads = writes.map(\.payload)
         // What is too much now waits until more is committed, and the small ones need not wait.
         if raft?.role == .leader, let room = raft?.room(for: payloads), room < payloads.count {
-            newWrites = Array(writes[room...])
+            queued.writes = Array(writes[room...])
             writes.removeSubrange(room...)
             payloads.removeSubrange(room...)
             guard !writes.isEmpty else { return }
@@ -51,8 +51,7 @@ extension ReplicaCore {
     /// Notes the time in a command that this leader proposes. It never goes back here; a new
     /// leader's clock may stand before the old one's.
     func stamp(_ payload: inout Bytes) {
-        stampedMilliseconds = max(stampedMilliseconds, environment.wallMilliseconds())
-        Command.stamp(&payload, milliseconds: stampedMilliseconds)
+        Command.stamp(&payload, milliseconds: clock.stamp(wall: environment.wallMilliseconds()))
     }
 
     private func forward(_ writes: [PendingWrite], to leader: UInt64) {
@@ -74,9 +73,9 @@ extension ReplicaCore {
     }
 
     func submitReads() {
-        guard !newReads.isEmpty else { return }
-        let batch = newReads
-        newReads = []
+        guard !queued.reads.isEmpty else { return }
+        let batch = queued.reads
+        queued.reads = []
         guard raft != nil, isStateKnown, !isCutOff else {
             for read in batch { read.done(.failure(.outOfService)) }
             return
@@ -85,33 +84,33 @@ extension ReplicaCore {
     }
 
     func submitQuestions() {
-        guard !newQuestions.isEmpty else { return }
-        let questions = newQuestions
-        newQuestions = []
+        guard !queued.questions.isEmpty else { return }
+        let questions = queued.questions
+        queued.questions = []
         for var question in questions {
             guard let raft, !isCutOff else {
                 question.done(.failure(.outOfService))
                 continue
             }
             if raft.role == .leader {
-                if !answer(&question) { newQuestions.append(question) }
+                if !answer(&question) { queued.questions.append(question) }
             } else if raft.leader != 0 {
                 let number = asked.add(.question(question), to: raft.leader)
                 let request = PeerRequest(number: number, body: .question(question.question))
                 if !environment.send([request], to: raft.leader) {
                     _ = asked.take(number)
-                    newQuestions.append(question)
+                    queued.questions.append(question)
                 }
             } else {
-                newQuestions.append(question)
+                queued.questions.append(question)
             }
         }
     }
 
     func submitLateQuestions() {
-        guard !lateQuestions.isEmpty else { return }
-        newQuestions += lateQuestions
-        lateQuestions = []
+        guard !queued.lateQuestions.isEmpty else { return }
+        queued.questions += queued.lateQuestions
+        queued.lateQuestions = []
         submitQuestions()
     }
 
@@ -135,7 +134,6 @@ extension ReplicaCore {
         var answers: [PeerAnswer] = []
         var numbers: [UInt64] = []
         var payloads: [Bytes] = []
-        var later: [PeerRequest] = []
         for request in requests {
             switch request.body {
             case .propose(let payload):
@@ -144,12 +142,10 @@ extension ReplicaCore {
                     answers.append(PeerAnswer(number: request.number, body: .failed(error)))
                     continue
                 }
-                switch CommandOrigin(of: payload).map(verdict(on:)) ?? .take {
-                case .take:
+                if CommandOrigin(of: payload).map(takes) ?? true {
                     numbers.append(request.number)
                     payloads.append(payload)
-                case .wait: later.append(request)
-                case .refuse:
+                } else {
                     if answers.isEmpty { answers.append(ownAnnouncement.answer) }
                     answers.append(PeerAnswer(number: request.number, body: .tryAgain))
                 }
@@ -161,16 +157,14 @@ extension ReplicaCore {
             for index in payloads.indices { stamp(&payloads[index]) }
             let room = raft?.room(for: payloads) ?? 0
             if room < payloads.count {
-                later += zip(numbers[room...], payloads[room...]).map { number, payload in
+                let later = zip(numbers[room...], payloads[room...]).map { number, payload in
                     PeerRequest(number: number, body: .propose(payload))
                 }
-
+                queued.postponed.append(
+                    PostponedRequests(peer: peer, requests: later, share: share))
                 payloads.removeSubrange(room...)
                 numbers.removeSubrange(room...)
             }
-        }
-        if !later.isEmpty {
-            postponed.append(PostponedRequests(peer: peer, requests: later, share: share))
         }
         guard !payloads.isEmpty else {
             if !answers.isEmpty { environment.send(answers, to: peer) }
@@ -193,9 +187,9 @@ extension ReplicaCore {
 
     /// Followers' requests that had to wait.
     func submitPostponed() {
-        guard !postponed.isEmpty else { return }
-        let late = postponed
-        postponed = []
+        guard !queued.postponed.isEmpty else { return }
+        let late = queued.postponed
+        queued.postponed = []
         for batch in late { answer(batch.requests, from: batch.peer, batch.share) }
     }
 
@@ -212,16 +206,17 @@ extension ReplicaCore {
             environment.send([PeerAnswer(number: number, body: body)], to: peer)
         }
         if raft?.role == .leader, answer(&asked) { return }
-        guard isLessorActive else {
+        guard leases.isActive else {
             return environment.send([PeerAnswer(number: number, body: .tryAgain)], to: peer)
         }
-        newQuestions.append(asked)
+        queued.questions.append(asked)
     }
 
-    func take(_ answers: [PeerAnswer], from peer: UInt64) {
+    func take(_ answers: [PeerAnswer], from peer: UInt64) throws(ReplicaFailure) {
         for answer in answers {
             if let announcement = Announcement(answer: answer) {
-                heard[peer] = announcement
+                announcements.take(announcement, from: peer)
+                try learn(announcement.clusterVersion)
                 continue
             }
             if space.isAside { noteProbe(answer) }
@@ -230,7 +225,7 @@ extension ReplicaCore {
             case (.proposed(let index, let term), .write(let write)):
                 if index > keyspace.appliedIndex, term < keyspace.appliedTerm {
                     // A later leader's entries stand there.
-                    newWrites.append(write)
+                    queued.writes.append(write)
                 } else if index > keyspace.appliedIndex {
                     waiting.proposed(write, index: index, term: term)
                 } else {
@@ -242,12 +237,12 @@ extension ReplicaCore {
             case (.tryAgain, .write(let write)):
                 // Another leads by now, or will in a moment.
                 if let raft, raft.leader != 0, raft.leader != asked {
-                    newWrites.append(write)
+                    queued.writes.append(write)
                 } else {
                     waiting.hold([write])
                 }
             case (.tryAgain, .question(let question)):
-                lateQuestions.append(question)
+                queued.lateQuestions.append(question)
             case (.failed(let error), _):
                 what.fail(error)
             default:
@@ -259,18 +254,13 @@ extension ReplicaCore {
     func expireRequests() {
         let error = StoreError.timeout
         waiting.expire(now, error)
-        for write in newWrites where write.deadline <= now { write.done(.failure(error)) }
-        newWrites.removeAll { $0.deadline <= now }
+        queued.expire(now, error)
         asked.expire(now)
         settings.metrics.readIndexesFailed.add(reads.expire(now, error))
-        for question in newQuestions where question.deadline <= now {
-            question.done(.failure(error))
-        }
-        newQuestions.removeAll { $0.deadline <= now }
-        expireRenewals(error)
+        leases.expireRenewals(now, error)
         // Held because the connection to the leader was down, or the leader was not ready.
         if raft?.leader != 0 {
-            newWrites = waiting.takeHeld() + newWrites
+            queued.writes = waiting.takeHeld() + queued.writes
             submitWrites()
         }
         submitQuestions()
@@ -279,21 +269,12 @@ extension ReplicaCore {
     /// The end: everybody gets an answer, those who come later too.
     func submitFailures(_ error: StoreError) {
         resignLeases()
-        for write in newWrites { write.done(.failure(error)) }
-        for read in newReads { read.done(.failure(error)) }
-        for question in newQuestions + lateQuestions { question.done(.failure(error)) }
-        newWrites = []
-        newReads = []
-        newQuestions = []
-        lateQuestions = []
-        postponed = []
+        queued.failAll(error)
         waiting.failAll(error)
         asked.failAll(error)
         reads.failAll(error)
-        memberTask?.done(.failure(error))
-        memberTask = nil
-        for transfer in transfers { transfer.done(.failure(error)) }
-        transfers = []
+        changes.task.take()?.done(.failure(error))
+        handover.endTransfers(.failure(error))
         environment.refuseInputs(error)
     }
 }

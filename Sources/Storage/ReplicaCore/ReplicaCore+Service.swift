@@ -2,18 +2,6 @@ import Basics
 import Keyspace
 import Raft
 
-/// Whether a replica is in touch with its cluster.
-struct ServiceWatch {
-    /// Since the last tick the leader was heard or, at the leader, any member.
-    var hasHeard: Bool = false
-    var silentTicks: UInt64 = 0
-    var isOut: Bool = false
-    /// Out of service only because it has not met its cluster since it started.
-    var isStarting: Bool = false
-    /// While out of service: an entry that a quorum has shown to be the newest.
-    var resumeIndex: UInt64?
-}
-
 /// A replica without a quorum, or one that has stepped aside, is out of service: its copy may be
 /// arbitrarily old, so it ends its watches and shows nothing of it. It returns once it has applied
 /// what a quorum confirms as current. See docs/internals/store/availability.md.
@@ -74,9 +62,7 @@ extension ReplicaCore {
         }
         for write in waiting.takeHeld() { write.done(.failure(.outOfService)) }
         reads.failAll(.outOfService)
-        let questions: [PendingQuestion] = newQuestions + lateQuestions
-        (newQuestions, lateQuestions) = ([], [])
-        for question in questions { question.done(.failure(.outOfService)) }
+        queued.failQuestions(.outOfService)
     }
 
     /// A read index was confirmed, or a write of this replica's was committed at this index.
@@ -89,7 +75,7 @@ extension ReplicaCore {
     /// This comes before any answer, because a client may start a watch as soon as it has one.
     func resumeServiceIfCurrent() {
         guard let index = service.resumeIndex, keyspace.appliedIndex >= index else { return }
-        service.resumeIndex = nil
+        if !Mutant.isOn(.resumeIndexKept) { service.resumeIndex = nil }
         service.isOut = false
         keyspace.resumeWatches()
         environment.publish(isOutOfService: false)

@@ -3,51 +3,20 @@ import Keyspace
 import Raft
 import WriteAheadLog
 
-/// Snapshot files and transfers under way.
-struct SnapshotState {
-    var logBytes: UInt64 = 0
-    var logBytesAtLast: UInt64 = 0
-    /// What the keyspace held when the log had grown by enough to ask; nil until then.
-    var dataBytes: UInt64?
-    /// Made since the last one.
-    var changes = 0
-    var isSaving = false
-    /// Of files that are there, rising: the log gets each once what stands before it is archived,
-    /// and keeps that so long.
-    var heldMarks: [SnapshotMark] = []
-    /// The log may begin behind this entry.
-    var markedIndex: UInt64 = 0
-    /// Peers that a snapshot is on its way to.
-    var sending: [UInt64] = []
-    /// Files from peers that Raft has been told of, by index.
-    var received: [UInt64: (path: String, header: SnapshotHeader)] = [:]
-    /// Its mark is on the way through the log.
-    var installing: Installing?
-
-    struct Installing {
-        var meta: SnapshotMeta
-        var path: String
-        var header: SnapshotHeader
-    }
-}
-
 extension ReplicaCore {
     /// Takes a snapshot file when the log has grown by enough since the last.
     func logGrew(_ bytes: UInt64) {
         snapshots.logBytes = bytes
         snapshots.logBytesAtLast = min(snapshots.logBytesAtLast, bytes)
         let growth = bytes - snapshots.logBytesAtLast
-        guard growth >= min(settings.snapshotLogBytes, snapshotLogBytesMax),
-            !snapshots.isSaving, isStateKnown, growth >= min(dueGrowth(), snapshotLogBytesMax)
+        guard growth >= min(settings.snapshotLogBytes, snapshots.logBytesMax),
+            !snapshots.isSaving, isStateKnown, growth >= min(dueGrowth(), snapshots.logBytesMax)
         else { return }
         beginSnapshot()
     }
 
     func beginSnapshot() {
-        snapshots.isSaving = true
-        snapshots.logBytesAtLast = snapshots.logBytes
-        snapshots.dataBytes = nil
-        snapshots.changes = 0
+        snapshots.beginSaving()
         environment.saveSnapshot(of: keyspace)
     }
 
@@ -67,8 +36,9 @@ extension ReplicaCore {
         _ result: Result<SnapshotHeader, KeyspaceError>
     ) throws(ReplicaFailure) {
         snapshots.isSaving = false
+        let isOfRecovery: Bool = recovery.isSaving
+        recovery.isSaving = false
         if divergence != nil {
-            recovery.isSaving = false
             // Of the same entry there may be an earlier one, behind which the log begins: without
             // it a power cut would cost all of that.
             guard case .success(let header) = result, header.index > snapshots.markedIndex else {
@@ -78,10 +48,9 @@ extension ReplicaCore {
         }
         switch result {
         case .success(let header):
-            if recovery.isSaving { (recovery.isSaving, recovery.isSaved) = (false, true) }
-            snapshots.heldMarks.append(SnapshotMark(index: header.index, term: header.term))
+            if isOfRecovery { recovery.isSaved = true }
+            snapshots.hold(SnapshotMark(index: header.index, term: header.term))
             releaseLog()
-            snapshots.markedIndex = max(snapshots.markedIndex, header.index)
             try environment.removeSnapshots(before: header.index)
         case .failure(let error):
             // A full disk must not end the replica: the log is kept, the next growth tries again.
@@ -107,7 +76,7 @@ extension ReplicaCore {
     /// Whether a member is on its way from a snapshot, or from where it was, to what is in memory.
     /// Would the log go meanwhile, it had to begin with another snapshot, and so for ever.
     private var isLogNeeded: Bool {
-        guard let raft, snapshots.logBytes / 2 < snapshotLogBytesMax else { return false }
+        guard let raft, snapshots.logBytes / 2 < snapshots.logBytesMax else { return false }
         return raft.progress.contains { peer in
             peer.match + 1 < raft.firstIndex
                 && (environment.isUp(peer.id) || snapshots.sending.contains(peer.id))
@@ -123,15 +92,15 @@ extension ReplicaCore {
     }
 
     func sendSnapshot(to peer: UInt64) {
-        guard let member = addressed.member(peer), let raft, isStateKnown,
-            !snapshots.sending.contains(peer)
+        guard let member = peers.addressed.member(peer), let raft, isStateKnown,
+            !snapshots.sending.contains(peer), isAdmitted(peer)
         else {
             self.raft?.snapshotSent(to: peer, succeeded: false)
             return
         }
         snapshots.sending.append(peer)
         environment.sendSnapshot(
-            of: keyspace, to: dialled(member), term: raft.term, oldest: raft.storedIndex)
+            of: keyspace, to: peers.dialled(member), term: raft.term, oldest: raft.storedIndex)
     }
 
     /// A peer streamed us a snapshot, which is checked and in place.
@@ -174,7 +143,8 @@ extension ReplicaCore {
         keyspace.stop()
         environment.publish(nil)
         do throws(DecodingFailure) {
-            cluster = try ClusterMembers(decoding: installing.header.membership)
+            let members = try ClusterMembers(decoding: installing.header.membership)
+            if !Mutant.isOn(.snapshotKeepsMembers) { cluster = members }
         } catch {
             throw ReplicaFailure(wrapping: error)
         }
@@ -182,8 +152,8 @@ extension ReplicaCore {
             bySnapshot: installing.path, memberID: memberID)
         if service.isOut { keyspace.suspendWatches() }
         raft?.snapshotInstalled(meta)
-        if joinToken != 0 { renewJoinToken() }
-        memory.begin()
+        if changes.joinToken != 0, !Mutant.isOn(.joinTokenKept) { renewJoinToken() }
+        if !Mutant.isOn(.windowSurvivesSnapshot) { memory.begin() }
         waiting.skipped(through: meta.index)
         // Their entries may be among those that the snapshot stands for.
         for write in asked.takeWrites(before: .max) { write.done(.failure(.leaderChanged)) }
@@ -191,6 +161,9 @@ extension ReplicaCore {
         endDivergence(at: meta.index)
         connect()
         environment.publish(keyspace)
+        // Without a leader no Ready follows.
+        resumeServiceIfCurrent()
+        release(reads.takeReady(applied: meta.index))
         try environment.removeSnapshots(before: meta.index)
     }
 }

@@ -3,32 +3,6 @@ import Disks
 import Keyspace
 import Raft
 
-/// What a replica does about a disk that fills up.
-struct SpaceWatch {
-    /// How long a follower counts as behind after the last sign of it.
-    static let behindMilliseconds: UInt64 = 1_000
-
-    /// A change of the alarm is on its way.
-    let isAsked = Locked(false)
-    /// The log keeps nothing that only an archive needs.
-    var isLow = false
-    var shrinkAtTick: UInt64 = 0
-    /// The replica takes no part in Raft until it has space.
-    var isAside = false
-    /// The earliest time to step aside.
-    var asideFrom = MonotonicTime(nanoseconds: 0)
-    var remindAt = MonotonicTime(nanoseconds: 0)
-    /// Another member has said that writes are refused.
-    var isProbeRefused = false
-    /// Until then the replica, back for the others' sake, does not step aside from its backlog.
-    var neededUntil = MonotonicTime(nanoseconds: 0)
-    /// Until then the leader is taken to have committed more than it has sent.
-    var behindUntil = MonotonicTime(nanoseconds: 0)
-    /// The parts of a backlog that were taken and may not be applied yet, by their last entries.
-    var backlog: [(index: UInt64, bytes: UInt64)] = []
-    var isBacklogRefused = false
-}
-
 /// The space alarm: raised through the log by the member that runs out of space, and cleared by it
 /// once there is space again. When the members with space are no quorum, all refuse what needs
 /// room. Reads, deletes, compaction and the end of leases go on.
@@ -106,7 +80,7 @@ extension ReplicaCore {
                 ? "\(why): raising the alarm NOSPACE"
                 : "there is space again: clearing the alarm NOSPACE")
         let change = AlarmChange(isRaised: isRaised, memberID: memberID, kind: .noSpace)
-        newWrites.append(
+        queued.writes.append(
             PendingWrite(
                 payload: Command.alarm(change).encode(),
                 deadline: now.advanced(milliseconds: settings.requestMilliseconds)

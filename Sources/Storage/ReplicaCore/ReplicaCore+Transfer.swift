@@ -2,12 +2,6 @@ import Basics
 import Keyspace
 import Raft
 
-/// Somebody waits for another leader.
-struct PendingTransfer {
-    let deadline: MonotonicTime
-    let done: @Sendable (Result<Int64, StoreError>) -> Void
-}
-
 extension ReplicaCore {
     /// As leader: hands over to a voter, to the fittest if `id` is 0. Answers the new leader.
     func beginTransfer(
@@ -18,41 +12,40 @@ extension ReplicaCore {
         guard let heir = id == 0 ? successor : id,
             raft?.transferLeadership(to: heir) ?? false
         else { return done(.failure(.badTransferee)) }
-        transfers.append(PendingTransfer(deadline: deadline, done: done))
+        handover.transfers.append(PendingTransfer(deadline: deadline, done: done))
     }
 
     /// A leader is known, or none; perhaps the one that transfers wait for.
     func settleTransfers(_ leader: UInt64) {
-        guard leader != 0, leader != memberID else { return }
-        for transfer in transfers { transfer.done(.success(Int64(bitPattern: leader))) }
-        transfers = []
+        guard leader != 0, leader != memberID, !Mutant.isOn(.transferUnanswered) else { return }
+        handover.endTransfers(.success(Int64(bitPattern: leader)))
     }
 
     /// Raft gives a transfer up after an election timeout.
     func expireTransfers() {
         if raft?.role == .leader, raft?.transferee != 0 { return }
         let isGivenUp = raft?.role == .leader
-        for transfer in transfers where isGivenUp || transfer.deadline <= now {
+        for transfer in handover.transfers where isGivenUp || transfer.deadline <= now {
             transfer.done(.failure(.timeout))
         }
-        transfers.removeAll { isGivenUp || $0.deadline <= now }
+        handover.transfers.removeAll { isGivenUp || $0.deadline <= now }
         // Writes were held meanwhile.
-        if isGivenUp, !waiting.held.isEmpty { newWrites = waiting.takeHeld() + newWrites }
+        if isGivenUp, !waiting.held.isEmpty { queued.writes = waiting.takeHeld() + queued.writes }
     }
 
     /// A leader hands over before it stops, and sees the writes through that it holds. That takes
     /// an election timeout at most.
     func beginStop() {
         guard let heir = successor, raft?.transferLeadership(to: heir) ?? false else {
-            isStopping = true
+            handover.isStopping = true
             return
         }
-        stopDeadline = now.advanced(milliseconds: settings.electionMilliseconds)
+        handover.stopDeadline = now.advanced(milliseconds: settings.electionMilliseconds)
     }
 
     func stopIfHandedOver() {
-        guard let stopDeadline, let raft else { return }
+        guard let deadline = handover.stopDeadline, let raft else { return }
         let isHandedOver = raft.role != .leader && raft.leader != 0 && waiting.isEmpty
-        if isHandedOver || stopDeadline <= now { isStopping = true }
+        if isHandedOver || deadline <= now { handover.isStopping = true }
     }
 }

@@ -21,92 +21,42 @@ public final class ReplicaCore {
     var cluster: ClusterMembers {
         didSet { readdress() }
     }
-    /// What peers said of themselves on connecting: name and client URLs are of interest.
-    var announced: [UInt64: ReplicaMember] = [:]
-    /// The peers' newest announcements, and this replica's.
-    var heard: [UInt64: Announcement] = [:]
-    var told: Announcement = []
-    /// `cluster` with the addresses of this start.
-    var addressed = ClusterMembers.none
-    let firstAddresses: ClusterMembers
-    /// Members that are dialled at the address in their hello, as they gave it.
-    var detours: [UInt64: ReplicaMember] = [:]
-    /// Who dialled and is not among the members that this replica knows.
-    var greeters: [ReplicaMember] = []
-    /// As leader: who waits for the id of a learner.
-    var invitations: [PendingInvitation] = []
-    /// Those that went out with the last `connect`.
-    var invited: [Invitation] = []
-    /// While this replica may take up an id: what an invitation has to name. Else 0.
-    var joinToken: UInt64 = 0
     let startedEmpty: Bool
 
-    // What came in this round.
-    var newWrites: [PendingWrite] = []
-    /// Followers' requests that wait until more is committed.
-    var postponed: [PostponedRequests] = []
-    var newReads: [PendingRead] = []
-    var newQuestions: [PendingQuestion] = []
-    /// The leader was not ready for them: they are asked again with the next tick.
-    var lateQuestions: [PendingQuestion] = []
-
-    // What waits for a leader, an answer, or an index.
+    // Each job's state is a value with its own invariants: see `checkInvariants`.
+    var peers: PeerBook
+    var announcements: Announcements = Announcements()
+    var version: VersionState
+    var changes: MemberChanges = MemberChanges()
+    var queued: QueuedRequests = QueuedRequests()
     var waiting = WaitingWrites()
     var asked: AskedRequests
     var reads: WaitingReads
-
-    var lessor = Lessor()
-    var isLessorActive = false
-    var leadership = LeadershipProof()
-    /// Keep-alives that are answered once the followers know of them, by lease.
-    var renewals: [Int64: [PendingQuestion]] = [:]
-    var memberTask: MemberTask?
-    var idsMade: UInt64 = 0
-    var transfers: [PendingTransfer] = []
-    var preference: LeaderPreference = LeaderPreference()
-    var leavers: [Leaver] = []
-    /// The question whether this replica leads, before it says so to those who are no members.
-    var strangers: (question: UInt64, ids: [UInt64])?
-    /// A leader that shall stop waits until then for its successor.
-    var stopDeadline: MonotonicTime?
-    var snapshots = SnapshotState()
+    var leases: LeaseState = LeaseState()
+    var handover: Handover = Handover()
+    var snapshots: SnapshotState
     var memory: MemoryWindow
     var recovery = LostTailRecovery()
     var space = SpaceWatch()
     var freePages: FreePageWatch = FreePageWatch()
     var service: ServiceWatch = ServiceWatch()
-    /// What the disk lets the log grow to between snapshots.
-    let snapshotLogBytesMax: UInt64
     var hashes = HashChecks()
     /// Set while the state here is not the cluster's.
     var divergence: Divergence?
+    var clock: ReplicaClock
 
     /// The time of this round.
     var now: MonotonicTime
-    /// Of the newest command that was stamped here, on the wall.
-    var stampedMilliseconds: UInt64 = 0
-    var ticks: UInt64 = 0
-    private var nextTick: MonotonicTime
-    /// Up to where the keyspace was at the last tick.
-    private var appliedAtTick: UInt64 = 0
     /// Raft has something for us that this round was too full for.
     public internal(set) var hasMore = false
     /// The Ready that a brief round stopped in, with its committed entries decoded.
     var interrupted: (ready: Ready, commands: [Command?])?
-    /// `.stop` came: the caller ends with `stop()`.
-    public internal(set) var isStopping = false
-    /// Whom this replica followed last, for the metrics.
-    var lastLeader: UInt64 = 0
-    /// Messages of peers came with the last tick.
-    private var isHearing = false
-    /// `ticks` when messages of peers came last.
-    private var heardAtTick: UInt64?
-    /// Some came since the tick before the last one.
-    private var hasHeardLately = false
-    /// The next tick may wait for the one after it.
-    private var isResting = false
     /// What the environment was last told: `ReplicaEnvironment.publish(isAlone:)`.
     var isAlone = false
+
+    var ticks: UInt64 { clock.ticks }
+    /// `.stop` came: the caller ends with `stop()`.
+    public var isStopping: Bool { handover.isStopping }
 
     /// The log of `opened` is the environment's to write.
     public init(
@@ -120,15 +70,15 @@ public final class ReplicaCore {
         reads = WaitingReads(start: now)
         memory = MemoryWindow(
             bytesMax: settings.entryBytesInMemoryMax, entriesMax: settings.entriesInMemoryMax)
-        nextTick = now.advanced(milliseconds: settings.heartbeatMilliseconds)
-        snapshotLogBytesMax =
-            environment.diskSpace().map { SpaceLimits(totalBytes: $0.totalBytes).snapshotLog }
-            ?? .max
+        clock = ReplicaClock(nextTick: now.advanced(milliseconds: settings.heartbeatMilliseconds))
+        let limits = environment.diskSpace().map { SpaceLimits(totalBytes: $0.totalBytes) }
+        snapshots = SnapshotState(logBytesMax: limits?.snapshotLog ?? .max)
+        version = VersionState(stored: opened.directory.readVersion(settings.notice))
         memberID = opened.memberID
         keyspace = opened.keyspace
         cluster = opened.cluster
         startedEmpty = opened.isNew
-        firstAddresses = opened.firstAddresses
+        peers = PeerBook(firstAddresses: opened.firstAddresses)
         if opened.isDivergent { divergence = Divergence() }
         readdress()
         if memberID != 0 { raft = Raft(raftConfiguration(), opened.initial) }
@@ -172,6 +122,7 @@ public final class ReplicaCore {
 
     /// Before the first round.
     public func begin() throws(ReplicaFailure) {
+        try learn(version.stored)
         renewJoinToken()
         connect()
         try advanceDivergence()
@@ -183,23 +134,24 @@ public final class ReplicaCore {
 
     /// When the next round is due if nothing comes in before.
     public var nextRound: MonotonicTime {
-        hasMore ? now : nextTick.advanced(milliseconds: slack + rest)
+        hasMore ? now : clock.nextTick.advanced(milliseconds: slack + rest)
     }
 
-    private var rest: UInt64 { isResting ? settings.heartbeatMilliseconds : 0 }
+    private var rest: UInt64 { clock.isResting ? settings.heartbeatMilliseconds : 0 }
 
     /// A follower counts the tick that it slept through when it wakes, so it misses a leader no
     /// later for resting.
     private var mayRest: Bool {
         guard settings.restsWhenIdle, electionTicks >= 6, !settings.hasReadLeases, !space.isLow
         else { return false }
-        return raft?.role == .follower ? hasHeardLately : raft?.isIdleLeader == true
+        if Mutant.isOn(.restsWhileBusy) { return true }
+        return raft?.role == .follower ? clock.hasHeardLately : raft?.isIdleLeader == true
     }
 
     /// A follower's ticks ride on the leader's heartbeats as long as they come, so that an idle
     /// replica wakes up half as often.
     private var slack: UInt64 {
-        isHearing && raft?.role == .follower ? settings.heartbeatMilliseconds / 2 : 0
+        clock.isHearing && raft?.role == .follower ? settings.heartbeatMilliseconds / 2 : 0
     }
 
     /// One round: takes in what came, and does all that follows from it.
@@ -214,27 +166,28 @@ public final class ReplicaCore {
         if isBrief { keyspace.isOnEventLoop.withLock { $0 = true } }
         defer { if isBrief { keyspace.isOnEventLoop.withLock { $0 = false } } }
         let tickTime = now.advanced(milliseconds: slack / 2)
-        let restEnd = nextTick.advanced(milliseconds: rest)
-        let owesTick = isResting && tickTime >= restEnd
+        let restEnd = clock.nextTick.advanced(milliseconds: rest)
+        let owesTick = clock.isResting && tickTime >= restEnd
         self.now = now
         raft?.setClock(now.nanoseconds)
+        if !isBrief, isVersionUnsaved { try saveVersion() }
         // Its time was before the heartbeat that may be among the inputs.
         if owesTick, !space.isAside { raft?.tick(beats: false) }
         for input in inputs { try take(input) }
         submit()
-        if tickTime >= nextTick {
+        if tickTime >= clock.nextTick {
             if raft?.role == .leader {
                 settings.metrics.heartbeat(
                     due: min(restEnd, now), sent: now, interval: settings.heartbeatMilliseconds)
             }
             if !space.isAside { raft?.tick() }
-            hasHeardLately = heardAtTick == ticks
+            clock.hasHeardLately = clock.heardAtTick == ticks
             if owesTick { try doChores() }
             try doChores()
-            isHearing = inputs.contains { input in
+            clock.isHearing = inputs.contains { input in
                 if case .messages = input { true } else { false }
             }
-            nextTick = now.advanced(milliseconds: settings.heartbeatMilliseconds)
+            clock.nextTick = now.advanced(milliseconds: settings.heartbeatMilliseconds)
         }
         try drain(isBrief: isBrief)
         if !isInterrupted { endRound() }
@@ -253,21 +206,21 @@ public final class ReplicaCore {
     }
 
     private func endRound() {
-        if invited != openInvitations { connect() }
+        if changes.invited != openInvitations { connect() }
         stopIfHandedOver()
-        isResting = mayRest
+        clock.isResting = mayRest
         publishStatus()
         reviewAloneAfterRound()
     }
 
     private func take(_ input: ReplicaInput) throws(ReplicaFailure) {
         switch input {
-        case .write(let write): newWrites.append(write)
-        case .read(let read): newReads.append(read)
-        case .question(let question): newQuestions.append(question)
+        case .write(let write): queued.writes.append(write)
+        case .read(let read): queued.reads.append(read)
+        case .question(let question): queued.questions.append(question)
         case .messages where space.isAside: break
         case .messages(let messages):
-            heardAtTick = ticks
+            clock.heardAtTick = ticks
             for message in messages where message.to == memberID && admits(message) {
                 raft?.step(message)
             }
@@ -279,24 +232,23 @@ public final class ReplicaCore {
             if answers.contains(where: { $0.isRemoval(of: memberID) }), raft?.mayChangeID == false {
                 throw .removed(settings.directory)
             }
-            take(answers, from: peer)
+            try take(answers, from: peer)
         case .peerUp(let peer):
             announce(to: peer)
             campaignIfFirst()
-            if raft?.leader == peer { newWrites = waiting.takeHeld() + newWrites }
+            if raft?.leader == peer { queued.writes = waiting.takeHeld() + queued.writes }
         case .peerDown(let peer):
             raft?.unreachable(peer)
             if raft?.leader == peer { raft?.forgetLeader() }
-            asked.fail(to: peer, held: &newQuestions)
-            postponed.removeAll { $0.peer == peer }
+            asked.fail(to: peer, held: &queued.questions)
+            queued.postponed.removeAll { $0.peer == peer }
         case .greeted(let peer):
-            // It may be another process, of another release.
-            heard[peer.id] = nil
+            announcements.greeted(by: peer.id, atTick: ticks)
             greeted(by: peer)
             announce(to: peer.id)
         case .invited(let peer, let invitation): try invited(by: peer, invitation)
         case .found(let peer, let token):
-            heard[peer] = nil
+            announcements.forget(peer)
             found(peer, waitingWith: token)
         case .logRead(let read, let entries): raft?.stored(read, entries)
         case .snapshotReceived(let from, let term, let path, let header):
@@ -323,12 +275,12 @@ public final class ReplicaCore {
         submitWrites()
         submitReads()
         submitQuestions()
-        if lessor.hasRenewals { expireLeases() }
+        if leases.lessor.hasRenewals { expireLeases() }
     }
 
     /// What a tick is for beside Raft.
     private func doChores() throws(ReplicaFailure) {
-        ticks += 1
+        clock.ticks += 1
         campaignIfFirst()
         expireLeases()
         advanceMembers()
@@ -341,6 +293,7 @@ public final class ReplicaCore {
         watchSpace()
         watchService()
         watchFreePages()
+        watchVersion()
         announceIfDue()
         releaseLog()
         try compactWhenIdle()
@@ -356,7 +309,7 @@ public final class ReplicaCore {
         }
         // About once a minute. What a killed reader holds is room, and there is some left.
         if ticks % 1200 == 0 { try? keyspace.clearDeadReaders() }
-        settings.metrics.slowReadIndexes.add(reads.retry(into: &newReads))
+        settings.metrics.slowReadIndexes.add(reads.retry(into: &queued.reads))
         submitReads()
     }
 
@@ -364,8 +317,8 @@ public final class ReplicaCore {
     /// waits for the leader's is closed already.
     private func compactWhenIdle() throws(ReplicaFailure) {
         let applied = keyspace.appliedIndex
-        defer { appliedAtTick = applied }
-        guard applied == appliedAtTick, isStateKnown else { return }
+        defer { clock.appliedAtTick = applied }
+        guard applied == clock.appliedAtTick, isStateKnown else { return }
         do throws(KeyspaceError) { try keyspace.compactStep() } catch {
             throw ReplicaFailure(error)
         }
@@ -373,7 +326,7 @@ public final class ReplicaCore {
 
     /// Not while a member may run release 0.3: until then this one can go back, too.
     private func packRecords() throws(ReplicaFailure) {
-        guard isStateKnown, !space.isLow, !cluster.members.isEmpty, doAllReadOrigins else { return }
+        guard isStateKnown, !space.isLow, version.stored >= .packedRecords else { return }
         do throws(KeyspaceError) { try keyspace.packStep() } catch { throw ReplicaFailure(error) }
     }
 
@@ -411,13 +364,14 @@ public final class ReplicaCore {
             status.appliedIndex = raft.appliedIndex
             status.isLearner = raft.isLearner
         }
-        status.members = addressed.members
+        status.members = peers.addressed.members
         status.learners = cluster.membership.learners
         status.logBytes = snapshots.logBytes
         status.alarms = cluster.alarms
         status.writeRefusal = writeRefusal
         status.isDivergent = divergence != nil
         status.isAside = space.isAside
+        status.clusterVersion = version.stored
         environment.publish(status)
     }
 

@@ -71,6 +71,8 @@ public protocol ReplicaEnvironment: AnyObject, Sendable {
     func hasDirectory() -> Bool
     /// A replica that waited for its replacement takes up its new id, durably.
     func join(as memberID: UInt64) throws(ReplicaFailure)
+    /// Keeps the cluster's version for the next start, durably.
+    func store(_ version: ClusterVersion) throws(ReplicaFailure)
     /// Notes durably that the state here is not the cluster's. `replaceKeyspace` ends that.
     func noteDivergence(_ reason: String) throws(ReplicaFailure)
     /// The orderly end: syncs the keyspace file, so that the next start trusts it.
@@ -107,6 +109,7 @@ public protocol ReplicaEnvironment: AnyObject, Sendable {
 
 extension ReplicaEnvironment {
     public func archivedIndex() -> UInt64 { .max }
+    public func store(_ version: ClusterVersion) throws(ReplicaFailure) {}
     public func diskSpace() -> DiskSpace? { nil }
     public func defragment(_ keyspace: Keyspace) {}
     public func wallMilliseconds() -> UInt64 { 0 }

@@ -14,6 +14,8 @@ public struct ReplicaStatus: Sendable, Hashable {
     public var isLearner = false
     public var members: [ReplicaMember] = []
     public var learners: [UInt64] = []
+    /// As this replica has stored it.
+    public var clusterVersion: ClusterVersion = .initial
     public var logBytes: UInt64 = 0
     public var alarms: [ClusterAlarm] = []
     /// Set while an alarm keeps this replica's clients from writing.

@@ -70,6 +70,23 @@ public enum Mutant: UInt8, Sendable, CaseIterable {
     // The cluster's version, and evidence about files
     case versionRaisedEarly
     case tornKeyspaceTrusted
+    // The core's own invariants
+    case restsWhileBusy = 59
+    case memberStaysRemote
+    case announcementOutlivesProcess
+    case joinTokenKept
+    case retriedReadsStayQueued
+    case lostWritesForgotten
+    case deposedKeepsLeases
+    case transferUnanswered
+    case savedSnapshotUnmarked
+    case windowSurvivesSnapshot
+    case repairSnapshotReused
+    case asideKeepsWrites
+    case defragmentsWithoutPause
+    case resumeIndexKept
+    case snapshotKeepsMembers
+    case divergentKeepsLeases
 
     #if MUTANTS
         /// Set once, before anything runs. The text is looked for in released programs.

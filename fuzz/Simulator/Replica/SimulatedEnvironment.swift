@@ -106,6 +106,7 @@ final class SimulatedEnvironment: ReplicaEnvironment, @unchecked Sendable {
 
     func send(_ answers: [PeerAnswer], to peer: UInt64) {
         guard let link = links.first(where: { $0.member.id == peer }), link.isUp else { return }
+        let answers: [PeerAnswer] = world.understood(answers, from: ownID, to: peer)
         world.transmit(
             .answers(answers), from: replica.number, link.number, fromMember: ownID,
             toMember: peer)
@@ -198,6 +199,11 @@ final class SimulatedEnvironment: ReplicaEnvironment, @unchecked Sendable {
         try replica.directory.write(
             ReplicaIdentity(
                 clusterID: Simulation.clusterID, memberID: memberID, isJoining: true))
+    }
+
+    func store(_ version: ClusterVersion) throws(ReplicaFailure) {
+        world.checkVersion(version, storedBy: ownID)
+        try replica.directory.store(version)
     }
 
     func noteDivergence(_ reason: String) throws(ReplicaFailure) {

@@ -5,6 +5,12 @@ import WriteAheadLog
 
 /// What the checks are told, from calls that cannot throw as well.
 extension Simulation {
+    func checkCore(_ core: ReplicaCore, _ replica: SimulatedReplica) throws(Violation) {
+        do throws(BrokenInvariant) { try core.checkInvariants() } catch {
+            throw .correctness("invariant of replica \(replica.number): \(error)")
+        }
+    }
+
     func checkCommit(_ raft: Raft, _ process: SimulatedProcess) throws(Violation) {
         var logs: [(member: UInt64, log: LogMirror)] = []
         for replica in replicas {

@@ -174,6 +174,7 @@ extension Simulation {
 
     func look(_ replica: SimulatedReplica) throws(Violation) {
         guard let process = replica.process else { return }
+        try checkCore(process.core, replica)
         try process.core.withRaft { raft throws(Violation) in
             try look(&raft, replica, process)
         }

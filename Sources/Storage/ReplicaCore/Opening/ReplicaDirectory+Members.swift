@@ -3,7 +3,7 @@ import Basics
 extension ReplicaDirectory {
     /// Before the identity, without which the file does not count.
     public func writeFounders(_ members: ClusterMembers) throws(ReplicaFailure) {
-        try write(members, to: founders)
+        try write(members.encoded(), to: founders)
     }
 
     func readFounders() throws(ReplicaFailure) -> ClusterMembers {
@@ -16,12 +16,33 @@ extension ReplicaDirectory {
     /// The members as they were stored at the first call on this directory, which records them.
     func firstAddresses(orElse current: ClusterMembers) throws(ReplicaFailure) -> ClusterMembers {
         if let members = try readMembers(addresses) { return members }
-        try write(current, to: addresses)
+        try write(current.encoded(), to: addresses)
         return current
     }
 
-    private func write(_ members: ClusterMembers, to file: String) throws(ReplicaFailure) {
-        let blob = members.encoded()
+    private var versionFile: String { path + "/cluster-version" }
+
+    /// The version is durable when this returns.
+    public func store(_ version: ClusterVersion) throws(ReplicaFailure) {
+        var writer = ByteWriter()
+        writer.writeLittleEndian(version.rawValue)
+        try write(writer.bytes, to: versionFile)
+    }
+
+    /// A file that cannot be read is reported and keeps no replica down: the others have copies.
+    func readVersion(_ notice: (String) -> Void) -> ClusterVersion {
+        do throws(ReplicaFailure) {
+            return try read(versionFile, "version") { blob throws(DecodingFailure) in
+                var reader = ByteReader(blob)
+                return ClusterVersion(rawValue: try reader.readLittleEndian("version"))
+            } ?? .initial
+        } catch {
+            notice("\(error); the cluster's version is taken from its members again")
+            return .initial
+        }
+    }
+
+    private func write(_ blob: Bytes, to file: String) throws(ReplicaFailure) {
         var writer = ByteWriter(reserving: blob.count + 4)
         writer.writeLittleEndian(CRC32C.checksum(blob))
         writer.write(blob)
@@ -30,15 +51,21 @@ extension ReplicaDirectory {
     }
 
     private func readMembers(_ file: String) throws(ReplicaFailure) -> ClusterMembers? {
+        try read(file, "members", ClusterMembers.init(decoding:))
+    }
+
+    private func read<Value>(
+        _ file: String, _ field: String, _ decode: (Bytes) throws(DecodingFailure) -> Value
+    ) throws(ReplicaFailure) -> Value? {
         guard let bytes = try FileSystem.read(file) else { return nil }
         do throws(DecodingFailure) {
             var reader = ByteReader(bytes)
-            let checksum: UInt32 = try reader.readLittleEndian("members checksum")
-            let blob = try reader.read("members", count: reader.remaining)
+            let checksum: UInt32 = try reader.readLittleEndian("\(field) checksum")
+            let blob = try reader.read(field, count: reader.remaining)
             guard checksum == CRC32C.checksum(blob) else {
-                throw reader.failure("members", "checksum does not match")
+                throw reader.failure(field, "checksum does not match")
             }
-            return try ClusterMembers(decoding: blob)
+            return try decode(blob)
         } catch {
             throw ReplicaFailure(.corrupt, "\(file) is damaged: \(error)")
         }

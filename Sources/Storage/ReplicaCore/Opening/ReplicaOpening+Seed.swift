@@ -31,6 +31,8 @@ extension ReplicaOpening {
         } catch {
             throw ReplicaFailure(wrapping: error)
         }
+        // No lower than that of any cluster whose snapshot this program can read.
+        try directory.store(.newest)
         try directory.write(
             ReplicaIdentity(clusterID: clusterID, memberID: own.id, isJoining: false))
     }

@@ -5,7 +5,7 @@ struct Announcement: OptionSet, Sendable, Hashable {
 
     /// It can apply commands that have a `CommandOrigin`.
     static let readsOrigins: Announcement = Announcement(rawValue: 1 << 0)
-    /// It has heard the same of every member.
+    /// As leader it takes such commands, because every member can.
     static let takesOrigins: Announcement = Announcement(rawValue: 1 << 1)
 
     /// It is fit to lead: its state is good, and it has space and a quorum.
@@ -30,6 +30,12 @@ struct Announcement: OptionSet, Sendable, Hashable {
     var priority: Int8 {
         get { Int8(truncatingIfNeeded: rawValue >> 8) }
         set { rawValue = (rawValue & ~0xFF00) | (Int64(UInt8(bitPattern: newValue)) << 8) }
+    }
+
+    /// The version that it has stored, in bits 16 to 31. Release 0.4 sends 0 and ignores them.
+    var clusterVersion: ClusterVersion {
+        get { ClusterVersion(rawValue: UInt16(truncatingIfNeeded: rawValue >> 16)) }
+        set { rawValue = (rawValue & ~0xFFFF_0000) | (Int64(newValue.rawValue) << 16) }
     }
 
     var answer: PeerAnswer { PeerAnswer(number: Self.answerNumber, body: .value(rawValue)) }

@@ -93,6 +93,16 @@ public struct AskedRequests {
         }
     }
 
+    var isEmpty: Bool { asked.isEmpty }
+
+    func check(appliedTerm: UInt64) throws(BrokenInvariant) {
+        for request in asked.values {
+            guard let term = request.term else { continue }
+            try require(term >= appliedTerm, "a write of a term that has ended is repeated")
+            try require(request.orphanedUntil == nil, "a write with an origin outlasts its leader")
+        }
+    }
+
     mutating func failAll(_ error: StoreError) {
         for number in asked.keys.sorted() {
             asked.removeValue(forKey: number)?.what.fail(error)

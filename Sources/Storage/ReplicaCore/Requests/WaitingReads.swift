@@ -68,6 +68,12 @@ public struct WaitingReads {
         return late.count
     }
 
+    func check(applied: UInt64) throws(BrokenInvariant) {
+        try require(
+            confirmed.allSatisfy { $0.index > applied },
+            "a read is served once its index is applied")
+    }
+
     mutating func failAll(_ error: StoreError) {
         for token in asked.keys.sorted() { unanswered += asked[token] ?? [] }
         for batch in confirmed { unanswered += batch.reads }

@@ -15,6 +15,7 @@ struct WaitingWrites {
 
     /// No leader is known; they go to the next.
     private(set) var held: [PendingWrite] = []
+    /// Each slot is beyond the last applied entry, by term and then index.
     private var proposed: [Slot: PendingWrite] = [:]
 
     var isEmpty: Bool { held.isEmpty && proposed.isEmpty }
@@ -67,6 +68,12 @@ struct WaitingWrites {
         held.removeAll { $0.deadline <= now }
         let late = Array(proposed.filter { $0.value.deadline <= now }.keys)
         for write in take(late) { write.done(.failure(error)) }
+    }
+
+    func check(applied: UInt64, term: UInt64) throws(BrokenInvariant) {
+        let last = Slot(term: term, index: applied)
+        try require(
+            proposed.keys.allSatisfy { $0 > last }, "a write waits only for an entry that can come")
     }
 
     mutating func failAll(_ error: StoreError) {

@@ -1,0 +1,142 @@
+import Basics
+import Keyspace
+import Raft
+import ReplicaCore
+import TestSupport
+import Testing
+
+@Suite struct ClusterVersionTests {
+    /// The announcement of a member that has stored version 0.4.
+    private let stored: Int64 = 4 << 16 | 3
+    private let fourth = ReplicaMember(id: 4, name: "replica-4", peerHost: "", peerPort: 4)
+    private let notices = Locked<[String]>([])
+    private let scratch = TemporaryDirectory()
+
+    private func start(leads: Bool = false) throws -> CoreFixture {
+        let fixture = try CoreFixture(in: scratch) { settings in
+            settings.campaignsAtOnce = leads
+            settings.notice = { [notices] line in notices.withLock { $0.append(line) } }
+        }
+        if leads {
+            try fixture.elect()
+            try fixture.acknowledge()
+        }
+        return fixture
+    }
+
+    private func version(_ fixture: CoreFixture) throws -> String {
+        try fixture.step()
+        return fixture.environment.status.clusterVersion.description
+    }
+
+    private func noticed(_ text: String) -> Int {
+        notices.withLock { $0.count { $0.contains(text) } }
+    }
+
+    @Test func `It rises when every member was heard, and outlasts a restart without them`() throws
+    {
+        let first = try start(leads: true)
+        first.environment.down = [3]
+        try first.tick(2) { [first.announcement(1)] }
+        try first.confirm()
+        #expect(try version(first) == "0.3")
+        try first.tick { [first.announcement(from: 3, 1)] }
+        #expect(try version(first) == "0.3")
+        try first.confirm()
+        #expect(try version(first) == "0.4")
+        first.end()
+        try FileSystem.removeTree(first.keyspacePath)
+
+        let second = try start()
+        defer { second.end() }
+        try second.step([second.announcement(3 << 16 | 1), .peerUp(2)])
+        #expect(try version(second) == "0.4")
+        let told = second.environment.answers.compactMap { answer -> Int64? in
+            if case .value(let bits) = answer.body { bits & stored } else { nil }
+        }
+        #expect(told == [stored])
+    }
+
+    @Test(arguments: [false, true])
+    func `A follower raises it only on the current members`(missesOne: Bool) throws {
+        let fixture = try start()
+        defer { fixture.end() }
+        try fixture.follow([.nothing])
+        try fixture.tick { [fixture.announcement(1), fixture.announcement(from: 3, 1)] }
+        let tokens = fixture.environment.messages.flatMap { message -> [UInt64] in
+            if case .readIndex(let tokens) = message.body { tokens } else { [] }
+        }
+        try fixture.step([fixture.message(.readIndexResponse(index: 2, tokens: tokens))])
+        #expect(try version(fixture) == "0.3")
+        let change = MembershipChange.addLearner(4, context: fourth.encoded()).encoded()
+        let entry = Entry(
+            term: 1, index: 2, kind: missesOne ? .membership : .normal,
+            payload: missesOne ? change : [])
+        try fixture.step([
+            fixture.message(.append(prevIndex: 1, prevTerm: 1, entries: [entry], commit: 2))
+        ])
+        #expect(try version(fixture) == (missesOne ? "0.3" : "0.4"))
+    }
+
+    @Test func `A damaged copy is reported, and replaced by a peer's once there is room`() throws {
+        try start().end()
+        try scratch.write("replica-1/cluster-version", [0, 0, 0, 0, 9, 0])
+        let fixture = try start()
+        defer { fixture.end() }
+        #expect(noticed("cluster-version is damaged") == 1)
+        fixture.environment.versionFailure = .noSpace("the disk")
+        try fixture.step([fixture.announcement(stored)])
+        #expect(!fixture.core.isShort([]))
+        #expect(try version(fixture) == "0.3")
+        #expect(fixture.core.isShort([]) && noticed("cannot store") == 1)
+        fixture.environment.versionFailure = nil
+        try fixture.tick(100)
+        #expect(try version(fixture) == "0.4")
+    }
+
+    @Test func `A new member gets no data until it has announced release 0.4`() throws {
+        let fixture = try start(leads: true)
+        defer { fixture.end() }
+        try fixture.step([fixture.announcement(stored)])
+        _ = try fixture.ask(.changeMembers(.add(fourth, staysLearner: false)))
+        try fixture.acknowledge()
+        let added = try #require(fixture.environment.status.members.first { $0.peerPort == 4 })
+        let asks = fixture.message(
+            from: added.id, .appendRejected(index: 0, hintIndex: 0, hintTerm: 0))
+        try fixture.step([.greeted(added)])
+        try fixture.tick(310) { [fixture.message(.heartbeatResponse(read: 0)), asks] }
+        #expect(fixture.environment.snapshotReceivers.isEmpty)
+        #expect(noticed("gets no data: it must run release 0.4 or later") == 1)
+        try fixture.step([fixture.announcement(from: added.id, 1), asks])
+        #expect(fixture.environment.snapshotReceivers == [added.id])
+    }
+
+    @Test func `A version that this program does not support ends it with the reason`() throws {
+        let fixture = try start()
+        let told = #expect(throws: ReplicaFailure.self) {
+            try fixture.step([fixture.announcement(0x0102 << 16)])
+        }
+        fixture.end()
+        try ReplicaDirectory(scratch.path + "/replica-1").store(ClusterVersion(rawValue: 0x0102))
+        let found = #expect(throws: ReplicaFailure.self) { try start().end() }
+        for failure in [told, found] {
+            #expect(failure?.exitCode == 71)
+            #expect(failure?.description.contains("start release 1.2 or later") == true)
+        }
+    }
+
+    @Test func `A restored cluster has it before its members have met`() throws {
+        let source = try CoreFixture()
+        defer { source.end() }
+        try source.follow([.nothing])
+        let file = scratch.path + "/backup"
+        let keyspace = try #require(source.environment.keyspace)
+        try SnapshotFile.save(keyspace.snapshot(clusterID: 7), to: file)
+        try ReplicaOpening.seed(
+            directory: scratch.path + "/replica-1", snapshot: file, clusterID: 7, name: "replica-1",
+            members: source.environment.status.members)
+        let restored = try start()
+        defer { restored.end() }
+        #expect(try version(restored) == "0.4")
+    }
+}

@@ -1,0 +1,30 @@
+import Raft
+import ReplicaCore
+
+/// A cluster that is being upgraded.
+extension Simulation {
+    private static let announcementNumber: UInt64 = 1
+
+    /// In an eighth of the seeds, one founder stands for release 0.3 during half of the steps.
+    private var olderMember: UInt64? {
+        guard options.seed % 8 == 5, scenario.replicas > 1, steps < options.steps / 2 else {
+            return nil
+        }
+        return member(scenario.replicas).id
+    }
+
+    /// The older member neither sends nor reads announcements.
+    func understood(_ answers: [PeerAnswer], from: UInt64, to: UInt64) -> [PeerAnswer] {
+        guard let older = olderMember, older == from || older == to else { return answers }
+        return answers.filter { $0.number != Self.announcementNumber }
+    }
+
+    func checkVersion(_ version: ClusterVersion, storedBy member: UInt64) {
+        trace("member \(member) stores the cluster version \(version)")
+        guard violation == nil, let older = olderMember, older != member,
+            committed.membership.contains(older)
+        else { return }
+        violation = .correctness(
+            "member \(member) stores the cluster version \(version), which \(older) cannot read")
+    }
+}
