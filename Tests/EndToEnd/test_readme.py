@@ -51,7 +51,7 @@ ANSWERS = {
     "kubectl delete -f examples/two-tier.yaml # a mistake": r'^deployment\.apps "frontend" deleted',
     "martlet changes -n default # who did what, and when":
         r"^\d+ +20\S+Z +kubernetes-admin +kubectl delete +deleted ",
-    'martlet undo -n default --to "$(cat good.time)" --yes # or --to 10m':
+    'martlet undo -n default --to "$(cat good.time)" --yes':
         r"^deployment\.apps/frontend restored .*^\d+ objects written$",
 
     "alias e='etcdctl --endpoints https://127.0.0.1:2379 --cacert .martlet/pki/ca.crt"
