@@ -1,0 +1,102 @@
+"""The pages of docs/tutorials and the CI guide's workflow, run as written, with their own ports."""
+
+import os
+import re
+import shutil
+import unittest
+
+import yaml
+from cluster import ROOT, run
+from images import require_containerd
+from transcripts import Terminal, steps
+
+TUTORIALS = ROOT / "docs/tutorials"
+
+
+def block(text, *marks):
+    return "".join(f"<!-- {mark} -->\n" for mark in marks) + f"```console\n{text}\n```\n"
+
+
+class TranscriptTests(unittest.TestCase):
+    def test_commands_of_several_lines(self):
+        found = steps(block("$ a \\\n  b\none\n$ cat <<END\n$ text\nEND\ntwo\n$ c"))
+        self.assertEqual([(step.command, step.output) for step in found], [
+            ("a \\\n  b", "one\n"), ("cat <<END\n$ text\nEND", "two\n"), ("c", "")])
+
+    def test_only_what_is_marked_may_differ(self):
+        for shown, marks, right, wrong in [
+            ("", [], "\n", ["warning"]),
+            ("a.b  1", [], " a.b 1\n", ["axb 1", "a.b 2", "a.b 1\nmore", "more\na.b 1", ""]),
+            ("a … z", [], "a b c z", ["a b\nc z", "a b"]),
+            ("a\n…\nz", [], "a\nb\nc\nz", ["a\nb", "a\nbz"]),
+            ("up 12", [r"varies: \d+", "varies: up|down"], "down 7", ["7 down", "left 12", "up"]),
+        ]:
+            [step] = steps(block("$ command\n" + shown, *marks))
+            self.assertTrue(step.accepts(0, right), shown)
+            self.assertFalse(step.accepts(1, right), shown)
+            for output in wrong:
+                self.assertFalse(step.accepts(0, output), output)
+
+    def test_nothing_on_a_page_is_ignored(self):
+        for page in ("```sh\n$ a\n```\n", block("a"), block("$ a", "wait"),
+                     "<!-- waits -->\n\n" + block("$ a")):
+            self.assertRaises(ValueError, steps, page)
+
+    def test_the_terminal(self):
+        terminal = Terminal()
+        self.addCleanup(terminal.close)
+        for step in steps(block("$ mkdir a && cd a\n$ b=c\n$ echo $b ${PWD##*/} >&2\nc a")
+                          + block("$ echo >>tries; wc -l <tries\n2", "waits")
+                          + block("$ false | cat", "exits: 1")):
+            terminal.type(step)
+        for step in steps(block("$ echo a\nb\n$ false && true")):
+            self.assertRaises(AssertionError, terminal.type, step)
+
+    def test_every_tutorial_has_a_test(self):
+        for page in TUTORIALS.glob("*.md"):
+            self.assertIn("test_" + page.stem.replace("-", "_"), dir(TutorialTests))
+
+
+@unittest.skipUnless(os.environ.get("MARTLET_ISOLATED"), "the pages' ports need tools/isolated")
+class TutorialTests(unittest.TestCase):
+    def setUp(self):
+        self.terminal = Terminal()
+        self.addCleanup(self.terminal.close)
+
+    def follow(self, name):
+        for step in steps((TUTORIALS / name).read_text()):
+            self.terminal.type(step)
+
+    def give_podman_its_own_state(self):
+        for folder in "/var/lib/containers", "/run/containers", "/run/libpod":
+            os.makedirs(folder, exist_ok=True)
+            run(["mount", "-t", "tmpfs", "tmpfs", folder])
+        settings = self.terminal.home / "containers.conf"
+        settings.write_text(
+            '[engine]\ncgroup_manager = "cgroupfs"\nevents_logger = "none"\nlock_type = "file"\n'
+            f'[network]\nnetwork_config_dir = "{self.terminal.home}/networks"\n')
+        self.terminal.environment |= {"CONTAINERS_CONF": str(settings), "STORAGE_DRIVER": "vfs"}
+
+    def test_helm(self):
+        require_containerd()
+        for program in "podman", "helm":
+            if not shutil.which(program, path=self.terminal.environment["PATH"]):
+                self.skipTest(f"{program} is not installed")
+        self.give_podman_its_own_state()
+        self.follow("helm.md")
+        self.run_the_workflow()
+
+    def run_the_workflow(self):
+        """On the files that the tutorial has left, as in a fresh checkout of them."""
+        page = (ROOT / "docs/guides/ci.md").read_text()
+        workflow = yaml.safe_load(re.search(r"(?s)```yaml\n(.*?)```", page)[1])
+        _, install, *rest = workflow["jobs"]["test"]["steps"]
+        # It changes the machine. test_tarball runs the tarball's installer.
+        self.assertEqual(install["name"], "Install Martlet")
+        for command in ["rm -r .martlet; unset KUBECONFIG", *(step["run"] for step in rest)]:
+            done = self.terminal.run(command.replace("sudo ", ""))
+            self.assertEqual(done.code, 0, f"$ {command}\n{done}")
+
+
+if __name__ == "__main__":
+    unittest.main()

@@ -1,0 +1,122 @@
+"""Reads the `console` blocks of a page, and types them into a shell.
+
+docs/internals/testing.md, "Tutorials", describes how such a block is written.
+"""
+
+import os
+import re
+import shutil
+import tempfile
+from dataclasses import dataclass
+from pathlib import Path
+
+from cluster import BINARIES, ETCDCTL, KUBECTL, MARTLET, Result, run, wait_for
+
+OMITTED: str = "…"
+BLOCK: str = r"(?m)((?:^<!-- .* -->\n)*)^ *```(.*)\n((?:.*\n)*?) *```$"
+# The command, with its continued lines or its here-document, and then its output.
+STEP: str = r"\$ (.*<<END\n(?:.*\n)*?END|(?:.*\\\n)*.*)\n((?:(?!\$ ).*\n)*)"
+
+
+def normal_lines(text: str) -> list[str]:
+    """Without empty lines and padding, because a column is as wide as its longest value."""
+    return [" ".join(line.split()) for line in text.splitlines() if line.strip()]
+
+
+@dataclass
+class Step:
+    command: str
+    output: str
+    # Text of `output` that matches one of these patterns stands for any other match of it.
+    varying: list[str]
+    waits: bool
+    code: int
+
+    def accepts(self, code: int, output: str) -> bool:
+        """Whether the page shows this result, from its first line to its last."""
+        pattern = "".join(r"(?:.*\n)*" if line == OMITTED else self.pattern(line) + "\n"
+                          for line in normal_lines(self.output))
+        text = "".join(line + "\n" for line in normal_lines(output))
+        return code == self.code and re.fullmatch(pattern, text) is not None
+
+    def pattern(self, line: str) -> str:
+        marks = [OMITTED, *self.varying]
+        result, end = "", 0
+        for found in re.finditer("|".join(marks), line):
+            mark = next(mark for mark in marks if re.compile(mark).match(line, found.start()))
+            result += re.escape(line[end:found.start()])
+            result += ".*" if mark == OMITTED else f"(?:{mark})"
+            end = found.end()
+        return result + re.escape(line[end:])
+
+
+def steps(page: str) -> list[Step]:
+    """Every command of a page. Raises ValueError for a block or a mark that would be ignored."""
+    if "<!--" in re.sub(BLOCK, "", page):
+        raise ValueError("a mark must stand directly above its block")
+    found = []
+    for marks, language, block in re.findall(BLOCK, page):
+        if language != "console" or not block.startswith("$ "):
+            raise ValueError(f"a block that would not be run:\n{block}")
+        varying, waits, code = [], False, 0
+        for mark in re.findall("<!-- (.*) -->", marks):
+            match mark.split(": ", 1):
+                case ["varies", pattern]:
+                    varying.append(pattern)
+                case ["waits"]:
+                    waits = True
+                case ["exits", number]:
+                    code = int(number)
+                case _:
+                    raise ValueError(f"unknown mark: {mark}")
+        found += [Step(command, output, varying, waits, code)
+                  for command, output in re.findall(STEP, block)]
+    return found
+
+
+class Terminal:
+    """A reader's shell in an empty home. It keeps its folder and variables between commands."""
+
+    def __init__(self) -> None:
+        self.home: Path = Path(tempfile.mkdtemp(prefix="martlet-e2e-"))
+        (self.home / "bin").mkdir()
+        (self.home / ".session").touch()
+        helm = os.environ.get("MARTLET_TEST_HELM", "helm")
+        for name, program in ("kubectl", KUBECTL), ("etcdctl", ETCDCTL), ("helm", helm):
+            if path := shutil.which(program):
+                (self.home / "bin" / name).symlink_to(path)
+        # Nothing else is inherited, so no variable can lead a client to a real cluster.
+        self.environment: dict[str, str] = {
+            **{name: value for name, value in os.environ.items()
+               if name.startswith(("MARTLET_", "SWIFT_"))},
+            "HOME": str(self.home), "PATH": f"{self.home}/bin:{BINARIES}:{os.environ['PATH']}"}
+
+    def run(self, command: str) -> Result:
+        """The result's `out` has both streams. A failure in any part of a pipe counts."""
+        script = ("exec 2>&1; source ~/.session; set -aeo pipefail\n"
+                  f"{command}\n"
+                  # `set -e` alone passes over a failure before `&&`.
+                  '(exit $?); { export -p; printf "cd %q" "$PWD"; } >~/.session')
+        return run(["bash", "-c", script], check=False, input="", cwd=self.home,
+                   env=self.environment, timeout=300)
+
+    def type(self, step: Step) -> None:
+        """Raises AssertionError unless the command answers as its page says."""
+        def attempt() -> bool:
+            done = self.run(step.command)
+            print(f"$ {step.command}\n{done.out}", end="")
+            if not step.accepts(done.code, done.out):
+                raise AssertionError(f"$ {step.command}\n{done}but the page has exit {step.code}\n"
+                                     + step.output)
+            return True
+
+        if step.waits:
+            wait_for("the page's output", attempt)
+        else:
+            attempt()
+
+    def close(self) -> None:
+        """Also stops the clusters that a failed story has left running."""
+        for log in self.home.glob("*/*/up.log"):
+            run([MARTLET, "stop", "--data-dir", str(log.parent)], check=False, timeout=150)
+        shutil.rmtree(self.home, ignore_errors=True)
