@@ -77,6 +77,9 @@ class TutorialTests(unittest.TestCase):
             f'[network]\nnetwork_config_dir = "{self.terminal.home}/networks"\n')
         self.terminal.environment |= {"CONTAINERS_CONF": str(settings), "STORAGE_DRIVER": "vfs"}
 
+    def test_store(self):
+        self.follow("store.md")
+
     def test_helm(self):
         require_containerd()
         for program in "podman", "helm":
