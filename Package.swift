@@ -343,7 +343,7 @@ let tools: [Target] = [
     library("Tests/TestSupport", "Keyspace"),
     library("fuzz/NetworkFuzzTargets", "ClusterDNS Ingress NIOCore"),
     library("fuzz/ObjectFuzzTargets", "CEL FieldManagement"),
-    library("fuzz/Simulator", "ReplicaCore"),
+    library("fuzz/Simulator", "Documents ReplicaCore"),
     library("fuzz/ClusterSimulator", "Planning"),
     program("fuzz/cluster-fuzz", "CJemalloc ClusterSimulator ArgumentParser", standalone),
     library("fuzz/Targets", "Backup Bolt EtcdMessages ReplicaCore", name: "FuzzTargets"),

@@ -110,6 +110,8 @@ ANSWERS = {
 
     "raft-fuzz --seeds 200": r"^10 seeds from 1: ok, \d+ steps",
     "cluster-fuzz --seeds 200": r"^crash +\d+ .*^10 seeds from 1: ok, \d+ commits",
+    "raft-fuzz --only partition,kill --replicas 5 --seed 7 --report run.html":
+        r"^wrote the report of seed 7 to run\.html$.*^1 seeds from 7: ok",
     "raft-fuzz --seed 7 --trace | less": r"^0 0\.000 ms: seed 7: .*^1 seeds from 7: ok, \d+ steps",
 
     'kill -9 "$(cat .martlet/replica-1.pid)" # it is restarted and catches up': r"\A\Z",

@@ -36,6 +36,12 @@ import Testing
         #expect(try sum(.readAlone) { $0.replicas == 1 } > 0)
     }
 
+    @Test(arguments: [Coverage.Reach.interruptedRound, .gatheredRead])
+    func roundsRunAsInProduction(_ reach: Coverage.Reach) throws {
+        #expect(
+            try sum(reach) { $0.replicas > 1 && $0.rushingClients > 0 && !$0.hasReadLeases } > 0)
+    }
+
     /// Over the first three seeds that are as wanted.
     private func sum(
         _ reach: Coverage.Reach, where isWanted: (Scenario) -> Bool

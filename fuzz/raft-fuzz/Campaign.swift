@@ -18,6 +18,7 @@ struct Campaign {
     var arguments: [String] = []
     /// Whether nothing was left out of the seeds: then what can happen has to.
     var isWhole = false
+    var showsProgress: Bool = false
     /// Seeds that one process runs.
     var seedsPerProcess: UInt64 = 25
 
@@ -40,8 +41,7 @@ struct Campaign {
         while true {
             let elapsed = MonotonicTime.now().milliseconds(since: start)
             while running.count < processes, failure == nil, isMoreDue(next, elapsed) {
-                let size =
-                    minutes == nil ? min(seedsPerProcess, first + count - next) : seedsPerProcess
+                let size = min(seedsPerProcess, end - next)
                 guard
                     let worker = WorkerProcess(
                         first: next, count: size, arguments: arguments,
@@ -56,17 +56,33 @@ struct Campaign {
                 next += size
             }
             if running.isEmpty { break }
+            if showsProgress {
+                let ended: Int = running.reduce(reports.count) { $0 + $1.seedsEnded }
+                ProgressLine.show(progress(UInt64(ended), elapsed))
+            }
             for worker in Self.readable(running) where !worker.read() {
                 running.removeAll { $0 === worker }
                 take(worker)
             }
         }
+        if showsProgress { ProgressLine.clear() }
         return MonotonicTime.now().milliseconds(since: start)
     }
 
+    /// The first seed that is not run.
+    private var end: UInt64 { minutes == nil ? first + count : .max }
+
     private func isMoreDue(_ next: UInt64, _ elapsed: UInt64) -> Bool {
-        if let minutes { return elapsed < minutes * 60_000 }
-        return next < first + count
+        next < end && elapsed / 60_000 < minutes ?? .max
+    }
+
+    private func progress(_ ended: UInt64, _ elapsed: UInt64) -> String {
+        if let failure { return "seed \(failure.seed) failed; waiting for the other workers" }
+        let time: String = "\(elapsed / 1000) s"
+        if let minutes { return "\(ended) seeds, \(time) of \(minutes) min" }
+        let text: String = "\(ended) of \(count) seeds, \(time)"
+        guard ended > 0 else { return text }
+        return text + ", about \((count - ended).saturatingMultiply(elapsed) / ended / 1000) s left"
     }
 
     private mutating func take(_ worker: WorkerProcess) {
@@ -82,10 +98,10 @@ struct Campaign {
         }
     }
 
-    /// Waits until one of the workers printed something or ended.
+    /// Waits until one of the workers printed something or ended, for a second at most.
     private static func readable(_ workers: [WorkerProcess]) -> [WorkerProcess] {
         var polls = workers.map { pollfd(fd: $0.output, events: Int16(POLLIN), revents: 0) }
-        guard unsafe poll(&polls, nfds_t(polls.count), -1) > 0 else { return [] }
+        guard unsafe poll(&polls, nfds_t(polls.count), 1_000) > 0 else { return [] }
         return zip(workers, polls).filter { $0.1.revents != 0 }.map(\.0)
     }
 

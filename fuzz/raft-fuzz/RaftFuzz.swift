@@ -12,21 +12,37 @@ struct RaftFuzz: ParsableCommand {
             Each seed deterministically simulates 1 to 7 replicas with clients and watchers, under \
             network faults, crashes, power cuts, disk faults and clock drift. See \
             docs/internals/simulator.md for the checks. Exit codes: 0 ok, 1 a fault was never \
-            exercised in 1,000 or more seeds, 127 crash, 128 liveness violation, 129 correctness \
-            violation.
+            exercised in 1,000 or more seeds or in a seed that asked for it, 64 bad arguments, 74 \
+            a file was not written, 127 crash, 128 liveness violation, 129 correctness violation.
             """)
 
-    private static let stepsUsual = 8_000
+    static let stepsUsual = 8_000
 
-    @Option(help: "First seed.") var firstSeed: UInt64 = 1
-    @Option(help: "Number of seeds.") var seeds: UInt64 = 200
+    @Option(help: "First seed. (default: 1)") var firstSeed: UInt64?
+    @Option(help: "Number of seeds. (default: 200)") var seeds: UInt64?
     @Option(help: "Events per seed before faults stop.") var steps = RaftFuzz.stepsUsual
     @Option(help: "Run further seeds for this many minutes.") var minutes: UInt64?
     @Option(help: "Run only this seed.") var seed: UInt64?
+    @Flag(help: "List the scenarios and faults.") var list: Bool = false
+    @Option(help: .init("Run this scenario in every seed.", valueName: "name"))
+    var scenario: [String] = []
+    @Option(
+        help: .init(
+            "Comma-separated faults that happen in every seed, and no others.", valueName: "faults")
+    )
+    var only: [String] = []
+    @Option(help: .init("Comma-separated faults to disable.", valueName: "faults"))
+    var without: [String] = []
+    @Option(help: "Start every cluster with this many replicas, 1 to 7.") var replicas: Int?
     @Flag(help: "Print every event.") var trace = false
-    @Option(help: "Comma-separated faults to disable.") var without = ""
-    @Flag(inversion: .prefixedNo, help: "Minimize a failing seed.")
-    var shrink = true
+    @Option(
+        help: .init("Write a page for the failing seed, or else the first.", valueName: "file.html")
+    )
+    var report: String?
+    @Option(help: .init("Write that seed's client operations as JSON.", valueName: "file"))
+    var history: String?
+    @Flag(inversion: .prefixedNo, help: "Minimize a failing seed. (default: unless --trace)")
+    var shrink: Bool?
     #if MUTANTS
         @Option(help: "Enable this bug (docs/internals/mutants.md).") var mutant: UInt8?
         @Flag(help: "List the available mutants.") var listMutants = false
@@ -34,13 +50,45 @@ struct RaftFuzz: ParsableCommand {
     @Option(help: "Number of worker processes.") var workers = 2
     @Flag(help: .hidden) var worker = false
 
+    private var first: UInt64 { seed ?? firstSeed ?? 1 }
+    private var count: UInt64 { seed == nil ? seeds ?? 200 : 1 }
+
     func validate() throws {
-        guard steps > 0, workers > 0, seeds > 0 else {
-            throw ValidationError("--steps, --seeds and --workers are at least 1")
+        guard steps > 0, workers > 0, seeds != 0, minutes != 0 else {
+            throw ValidationError("--steps, --seeds, --minutes and --workers are at least 1")
+        }
+        guard seed == nil || firstSeed == nil && seeds ?? 1 == 1 else {
+            throw ValidationError("--seed runs one seed; for several, use --first-seed and --seeds")
+        }
+        guard minutes == nil || seeds == nil else {
+            throw ValidationError("--minutes and --seeds cannot be combined")
+        }
+        guard count <= .max - first else {
+            throw ValidationError("the last seed must be less than \(UInt64.max)")
+        }
+        guard scenario.count <= 1 else { throw ValidationError("--scenario can be given once") }
+        guard !list || CommandLine.arguments.count == 2 else {
+            throw ValidationError("--list takes no other options")
+        }
+    }
+
+    private func steering() throws -> Steering {
+        func names(_ lists: [String]) -> [String] {
+            lists.flatMap { $0.split { $0 == "," || $0 == " " } }.map(String.init)
+        }
+        do throws(Steering.Refusal) {
+            return try Steering(
+                scenario: scenario.first, only: only.isEmpty ? nil : names(only),
+                without: names(without), replicas: replicas)
+        } catch {
+            throw ValidationError(error.description)
         }
     }
 
     func run() throws {
+        if list { return print(Catalog.text) }
+        var settings = Worker.Settings(steps: steps, printsTrace: trace)
+        settings.steering = try steering()
         #if MUTANTS
             if listMutants {
                 for mutant in Mutant.allCases { print("\(mutant.rawValue) \(mutant)") }
@@ -51,35 +99,38 @@ struct RaftFuzz: ParsableCommand {
                     throw ValidationError("no mutant \(mutant)")
                 }
                 unsafe Mutant.active = chosen
+                settings.mutant = ["--mutant", "\(mutant)"]
                 print("\(Mutant.marker), mutant \(mutant): \(chosen)")
             }
         #endif
-        if worker {
-            let settings = Worker.Settings(
-                steps: steps, printsTrace: trace,
-                without: without.split(separator: ",").map { String($0) })
-            Glibc.exit(Worker.run(first: firstSeed, count: seeds, settings))
-        }
-        var campaign = Campaign(
-            first: seed ?? firstSeed, count: seed == nil ? seeds : 1, minutes: minutes,
-            processes: workers)
-        campaign.isWhole = without.isEmpty && steps >= Self.stepsUsual
-        if !without.isEmpty { campaign.arguments += ["--without", without] }
-        #if MUTANTS
-            if let mutant {
-                campaign.arguments += ["--mutant", "\(mutant)"]
-                campaign.isWhole = false
-            }
-        #endif
-        let settings = campaign.arguments
-        campaign.arguments += ["--steps", "\(steps)"]
-        if trace { campaign.arguments.append("--trace") }
+        if worker { Glibc.exit(Worker.run(first: first, count: count, settings)) }
+        Glibc.exit(runCampaign(settings, try SeedFiles(report: report, history: history)))
+    }
+
+    /// Returns the exit code.
+    private func runCampaign(_ settings: Worker.Settings, _ files: SeedFiles) -> Int32 {
+        var campaign = Campaign(first: first, count: count, minutes: minutes, processes: workers)
+        campaign.isWhole =
+            settings.steering.arguments.isEmpty && settings.mutant.isEmpty
+            && steps >= Self.stepsUsual
+        campaign.arguments = settings.arguments + (trace ? ["--trace"] : [])
+        campaign.showsProgress = !trace
         let milliseconds = campaign.run()
-        if let failure = campaign.failure, shrink, !trace {
-            var shrinking = Shrinking(failure, steps: steps, without: without, settings)
-            shrinking.run()
-            print("to see how: \(shrinking.command)")
+        var fileCode: ExitCode = .ok
+        do {
+            try files.write(
+                seed: campaign.failure?.seed ?? first, settings,
+                crashes: campaign.failure?.code == ExitCode.crash.rawValue)
+        } catch {
+            let line: String = "Error: \(error)\n"
+            _ = unsafe write(STDERR_FILENO, line, line.utf8.count)
+            fileCode = .unwritten
         }
-        Glibc.exit(campaign.printVerdict(milliseconds: milliseconds))
+        if let failure = campaign.failure {
+            let shown = shrink ?? !trace ? Shrinking.run(failure, settings) : settings
+            print("to see how: \(shown.command(seed: failure.seed)) --trace")
+        }
+        let code: Int32 = campaign.printVerdict(milliseconds: milliseconds)
+        return code == 0 ? fileCode.rawValue : code
     }
 }

@@ -1,37 +1,26 @@
 import Simulator
 
 /// Shrinks a failing seed, a process for each try.
-struct Shrinking {
-    private let failure: Campaign.Failure
-    private var shrinker: Shrinker
-    /// For every worker.
-    private let settings: [String]
-
-    init(_ failure: Campaign.Failure, steps: Int, without: String, _ settings: [String]) {
-        self.failure = failure
-        shrinker = Shrinker(
-            steps: steps, without: without.split(separator: ",").map { String($0) })
-        self.settings = settings.filter { $0 != "--without" && $0 != without }
-    }
-
-    mutating func run() {
-        let (failure, settings) = (failure, settings)
+enum Shrinking {
+    /// Returns settings with fewer faults and steps, under which the seed fails in the same way.
+    static func run(_ failure: Campaign.Failure, _ settings: Worker.Settings) -> Worker.Settings {
+        var smallest: Worker.Settings = settings
+        var shrinker = Shrinker(steps: settings.steps, without: [])
+        var tries: Int = 0
         shrinker.run { steps, without in
+            guard let steering = settings.steering.leavingOut(without) else { return false }
+            var smaller: Worker.Settings = settings
+            (smaller.steps, smaller.steering) = (steps, steering)
+            tries += 1
+            ProgressLine.show("seed \(failure.seed) failed; shrinking it, try \(tries)")
             var campaign = Campaign(first: failure.seed, count: 1, minutes: nil, processes: 1)
-            campaign.arguments =
-                settings + ["--steps", "\(steps)", "--without", without.joined(separator: ",")]
+            campaign.arguments = smaller.arguments
             _ = campaign.run()
-            return campaign.failure?.code == failure.code
+            guard campaign.failure?.code == failure.code else { return false }
+            smallest = smaller
+            return true
         }
-    }
-
-    /// Shows the seed as it is left.
-    var command: String {
-        let without = shrinker.without
-        let words =
-            ["raft-fuzz", "--seed", "\(failure.seed)", "--trace", "--steps", "\(shrinker.steps)"]
-            + (without.isEmpty ? [] : ["--without", without.joined(separator: ",")])
-            + settings
-        return words.joined(separator: " ")
+        ProgressLine.clear()
+        return smallest
     }
 }

@@ -7,7 +7,27 @@ enum Worker {
     struct Settings {
         var steps: Int
         var printsTrace: Bool
-        var without: [String]
+        var steering: Steering = Steering()
+        /// The flag that enables a bug, with its value.
+        var mutant: [String] = []
+
+        /// The flags with which a seed does the same in another process.
+        var arguments: [String] {
+            steering.arguments + (steps == RaftFuzz.stepsUsual ? [] : ["--steps", "\(steps)"])
+                + mutant
+        }
+
+        func command(seed: UInt64) -> String {
+            (["raft-fuzz", "--seed", "\(seed)"] + arguments).joined(separator: " ")
+        }
+
+        /// Makes a scratch directory, which the caller removes.
+        func options(seed: UInt64) -> Simulation.Options {
+            var options = Simulation.Options(seed: seed)
+            (options.steps, options.steering) = (steps, steering)
+            options.scratchDirectory = ScratchDirectory.make(name: scratchName(getpid()))
+            return options
+        }
     }
 
     /// Begins the line that says which seed begins, and the one that says how it ended.
@@ -18,10 +38,7 @@ enum Worker {
     static func run(first: UInt64, count: UInt64, _ settings: Settings) -> Int32 {
         for seed in first..<first + count {
             write("\(seedPrefix)\(seed)")
-            var options = Simulation.Options(seed: seed)
-            options.steps = settings.steps
-            options.without = settings.without
-            options.scratchDirectory = ScratchDirectory.make(name: scratchName(getpid()))
+            var options = settings.options(seed: seed)
             defer { ScratchDirectory.remove(options.scratchDirectory) }
             if settings.printsTrace { options.trace = { write($0) } }
             let calm = Locked<UInt64>(0)
@@ -36,8 +53,7 @@ enum Worker {
                 write(resultPrefix + report.line)
             } catch {
                 write("\(resultPrefix)\(error)")
-                return error.kind == .liveness
-                    ? ExitCode.liveness.rawValue : ExitCode.correctness.rawValue
+                return ExitCode(error.kind).rawValue
             }
         }
         return ExitCode.ok.rawValue
@@ -65,7 +81,17 @@ enum Worker {
 enum ExitCode: Int32 {
     case ok = 0
     case uncovered = 1
+    case unwritten = 74
     case crash = 127
     case liveness = 128
     case correctness = 129
+
+    init(_ kind: Violation.Kind) {
+        switch kind {
+        case .coverage: self = .uncovered
+        case .crash: self = .crash
+        case .liveness: self = .liveness
+        case .correctness: self = .correctness
+        }
+    }
 }

@@ -6,7 +6,11 @@ final class WorkerProcess {
     let seeds: Range<UInt64>
     private let process: pid_t
     let output: Int32
-    private(set) var text: [UInt8] = []
+    /// The beginning of a line.
+    private var text: [UInt8] = []
+    private var said: [(seed: UInt64, text: Substring)] = []
+    /// Of the last line of a trace.
+    private(set) var lastStep: Int = 0
     private let echoes: Bool
 
     /// Starts this program again for some seeds; nil if the system refuses.
@@ -43,12 +47,13 @@ final class WorkerProcess {
         var buffer = [UInt8](repeating: 0, count: 65536)
         let count = unsafe Glibc.read(output, &buffer, buffer.count)
         guard count > 0 else { return false }
-        if echoes {
-            _ = unsafe Glibc.write(1, buffer, count)
-            // Only the first line and the last are of interest here.
-            if text.count > 1 << 20 { text = Array(text.prefix(64) + text.suffix(4096)) }
-        }
         text += buffer[..<count]
+        guard let end = text.lastIndex(of: 0x0a) else { return true }
+        if echoes { _ = unsafe Glibc.write(1, text, end + 1) }
+        for line in text[..<end].split(separator: 0x0a) {
+            take(Substring(decoding: line, as: UTF8.self))
+        }
+        text.removeSubrange(...end)
         return true
     }
 
@@ -71,17 +76,17 @@ final class WorkerProcess {
         return results
     }
 
-    private var said: [(seed: UInt64, text: Substring)] {
-        var results: [(seed: UInt64, text: Substring)] = []
-        for line in Substring(decoding: text, as: UTF8.self).split(separator: "\n") {
-            if line.hasPrefix(Worker.seedPrefix),
-                let seed = UInt64(line.dropFirst(Worker.seedPrefix.count))
-            {
-                results.append((seed, ""))
-            } else if line.hasPrefix(Worker.resultPrefix), !results.isEmpty {
-                results[results.count - 1].text = line.dropFirst(Worker.resultPrefix.count)
-            }
+    var seedsEnded: Int { said.count { !$0.text.isEmpty } }
+
+    private func take(_ line: Substring) {
+        if line.hasPrefix(Worker.seedPrefix),
+            let seed = UInt64(line.dropFirst(Worker.seedPrefix.count))
+        {
+            said.append((seed, ""))
+        } else if line.hasPrefix(Worker.resultPrefix), !said.isEmpty {
+            said[said.count - 1].text = line.dropFirst(Worker.resultPrefix.count)
+        } else if let step = Int(line.prefix { $0 != " " }) {
+            lastStep = step
         }
-        return results
     }
 }

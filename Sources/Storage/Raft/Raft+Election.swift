@@ -53,7 +53,7 @@ extension Raft {
             voter == id || peers.contains { $0.id == voter && $0.isAround }
         }
         for slot in peers.indices { peers[slot].startCheck() }
-        guard !isSupported else { return }
+        guard !isSupported, !Mutant.isOn(.deafLeaderStays) else { return }
         output.partings.append(.majoritySilent)
         becomeFollower(term: term, leader: 0)
     }

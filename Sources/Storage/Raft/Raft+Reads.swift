@@ -15,7 +15,8 @@ extension Raft {
 
     /// Whether this leader asks about no further read until a quorum has answered.
     public var isConfirmingReads: Bool {
-        configuration.leaseNanoseconds == 0 && reads.newestNumber != 0
+        if Mutant.isOn(.readsAlwaysGather) { return role == .leader }
+        return configuration.leaseNanoseconds == 0 && reads.newestNumber != 0
     }
 
     /// The time by the shell's clock, which never goes back; told before the inputs of a round.

@@ -19,6 +19,9 @@ extension ReplicaCore {
                 // No heartbeat leaves meanwhile: followers that apply the same do not miss them.
                 environment.send(raft?.takePostponed() ?? [])
                 if isBrief {
+                    if Mutant.isOn(.readsBeforeResume), let last = ready.committed.last {
+                        release(reads.takeReady(applied: last.index))
+                    }
                     interrupted = (ready, commands)
                     return
                 }

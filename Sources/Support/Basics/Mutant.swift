@@ -70,6 +70,10 @@ public enum Mutant: UInt8, Sendable, CaseIterable {
     // The cluster's version, and evidence about files
     case versionRaisedEarly
     case tornKeyspaceTrusted
+    // Interrupted rounds, and partitions that last
+    case readsBeforeResume = 54
+    case readsAlwaysGather
+    case deafLeaderStays
     // The core's own invariants
     case restsWhileBusy = 59
     case memberStaysRemote

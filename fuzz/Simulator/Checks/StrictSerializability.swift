@@ -124,7 +124,7 @@ private struct Search {
         for index in longest { _ = history[index].apply(to: &model) }
         let done = Set(longest)
         let left = history.indices.filter { !done.contains($0) && history[$0].outcome != .unknown }
-            .sorted { history[$0].called < history[$1].called }
+            .sorted { history[$0].returned < history[$1].returned }
         let order = longest.suffix(5).map { describe(history[$0]) }.joined(separator: "; ")
         let rest = left.prefix(5).map { describe(history[$0]) }.joined(separator: "; ")
         return "strict serializability: no order explains the answers. After [\(order)] the "

@@ -1,10 +1,14 @@
 /// What a seed broke.
 public struct Violation: Error, Sendable, CustomStringConvertible {
     public enum Kind: String, Sendable {
-        /// The healed cluster did not come to serve again.
+        /// A connected majority did not come to serve again.
         case liveness
         /// Something happened that must never happen.
         case correctness
+        /// A fault that was asked for did not happen.
+        case coverage
+        /// The run was stopped before a step that is known to end the process.
+        case crash
     }
 
     public var kind: Kind

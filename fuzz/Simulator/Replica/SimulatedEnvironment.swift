@@ -44,6 +44,7 @@ final class SimulatedEnvironment: ReplicaEnvironment, @unchecked Sendable {
     private(set) var installing: UInt64?
     private(set) var isOutOfService: Bool = false
     var serviceLimit: ServiceLimit = ServiceLimit()
+    var confirmation: ReadConfirmation = ReadConfirmation()
     /// Of a `member update` that was acknowledged in this round.
     var promisedAddress: (id: UInt64, host: String)?
     var isDefragmenting: Bool = false
@@ -80,7 +81,10 @@ final class SimulatedEnvironment: ReplicaEnvironment, @unchecked Sendable {
 
     func send(_ messages: [Message]) {
         guard !messages.isEmpty else { return }
-        for message in messages { world.checkPromise(message, replica) }
+        for message in messages {
+            world.checkPromise(message, replica)
+            confirmation.note(message, isSent: true)
+        }
         for position in links.indices where links[position].isUp {
             let (peer, number) = (links[position].member.id, links[position].number)
             var own: [Bytes] = []

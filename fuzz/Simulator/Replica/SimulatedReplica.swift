@@ -110,6 +110,7 @@ final class SimulatedProcess {
     let core: ReplicaCore
     let environment: SimulatedEnvironment
     var inbox: [ReplicaInput] = []
+    var turn: CoreTurn = .thread
 
     // As of the last look
     var monotony = Monotony()

@@ -48,6 +48,7 @@ extension Simulation {
         try work.finish()
         trace("\(replica.number) is defragmented")
         coverage.noteReached(.defragmented, times: 1)
+        tookEffect(.defragment, at: replica)
         replica.process?.mustCompare = true
         return false
     }

@@ -53,6 +53,7 @@ extension Simulation {
     ) {
         trace("the log of \(replica.number) fails: \(error)")
         environment.isLogBroken = true
+        if replica.files.capacityBytes == nil { tookEffect(.syncError, at: replica) }
         tell(replica, .failed(ReplicaFailure(error)))
     }
 }

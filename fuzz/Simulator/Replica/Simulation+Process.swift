@@ -68,17 +68,6 @@ extension Simulation {
         replica.inFlight = []
     }
 
-    /// Wakes the core's thread at a time; an earlier wake-up stays.
-    func scheduleRound(_ replica: SimulatedReplica, at time: UInt64) {
-        guard replica.process != nil else { return }
-        replica.roundAt = min(replica.roundAt, time)
-    }
-
-    func tell(_ replica: SimulatedReplica, _ input: ReplicaInput) {
-        replica.process?.inbox.append(input)
-        scheduleRound(replica, at: now + 5 + below(40))
-    }
-
     func runRound(_ replica: SimulatedReplica) throws(Violation) {
         replica.roundAt = .max
         guard let process = replica.process else { return }
@@ -86,27 +75,22 @@ extension Simulation {
             replica.roundAt = replica.pausedUntil
             return
         }
-        let inputs = process.inbox
-        process.inbox = []
         do throws(ReplicaFailure) {
-            try process.core.step(inputs, now: replica.clock.time(at: now))
+            try advance(replica, process)
         } catch {
             return exit(replica, error)
         }
         try look(replica)
-        try checkService(replica, process, inputs)
-        let next = replica.clock.world(of: process.core.nextRound)
-        scheduleRound(replica, at: max(next, now + 1))
-        if !process.inbox.isEmpty { scheduleRound(replica, at: now + 5) }
+        try checkService(replica, process)
+        try passTurn(replica, process)
     }
 
     private func checkService(
-        _ replica: SimulatedReplica, _ process: SimulatedProcess, _ inputs: [ReplicaInput]
+        _ replica: SimulatedReplica, _ process: SimulatedProcess
     ) throws(Violation) {
         let environment: SimulatedEnvironment = process.environment
-        guard !environment.isOutOfService else { return }
-        let hasHeard: Bool = inputs.contains { if case .messages = $0 { true } else { false } }
-        if hasHeard || process.core.raft?.isOnlyVoter == true { environment.serviceLimit.reset() }
+        guard !environment.isOutOfService, !process.core.isInterrupted else { return }
+        process.core.withRaft { if $0.isOnlyVoter { environment.serviceLimit.reset() } }
         try environment.serviceLimit.check(
             replica.number, replica.settings, isAside: environment.status.isAside,
             now: replica.clock.time(at: now))
@@ -202,7 +186,15 @@ extension Simulation {
                 to: peer.id, appends: peer.appendsInFlight,
                 max: replica.settings.inflightMessagesMax)
         }
-        if process.membership != raft.membership { process.membership = raft.membership }
+        if process.membership != raft.membership {
+            process.membership = raft.membership
+            if raft.role == .leader, raft.membership != raft.appliedMembership,
+                scenario.faults.contains(.splitChange)
+            {
+                queue.add(.memberChangeBegun(leader: replica.number), at: now)
+            }
+        }
+        if raft.transferee != 0 { tookEffect(.transfer, at: replica) }
         if process.tally != raft.tally { noteTally(raft.tally, process) }
         if raft.lost == nil, process.environment.isLogIdle { replica.hasLostTail = false }
         if let state = process.environment.keyspace?.state {
@@ -232,10 +224,12 @@ extension Simulation {
             if let term = replica.issued.term(at: index), index > replica.issued.offset,
                 let entry = invariants.entry(index: index, term: term)
             {
+                let members = entry.kind == .membership ? committed.membership : nil
                 if try committed.applied(
                     entry, by: replica.number, maxTerm: invariants.maxTerm)
                 {
                     try noteFirstApplied(index)
+                    if let members { noteMemberChange(from: members) }
                 }
             }
             index += 1

@@ -106,7 +106,8 @@ extension Simulation {
         if sender.isWrong { sender.snapshotsHeldBack += 1 }
         if arrives {
             let isCut =
-                scenario.faults.contains(.snapshotCut) && !isHealed && random.chance(1, in: 4)
+                scenario.faults.contains(.snapshotCut) && !isHealed
+                && (random.chance(1, in: 4) || ledger.owed.contains(.snapshotCut))
             arrives = receive(transfer, receiver, isCut: isCut)
         }
         trace("the snapshot of \(number) \(arrives ? "arrived at" : "did not reach") \(to)")
@@ -126,7 +127,8 @@ extension Simulation {
             if start > 0 { coverage.noteFound(.resumedSnapshot) }
             try intake.append(Bytes(transfer.content[start..<end]))
             guard !isCut else {
-                coverage.note(.snapshotCut, receiver.process?.core.raft?.role)
+                attempt(.snapshotCut, at: receiver)
+                tookEffect(.snapshotCut, at: receiver)
                 intake.interrupt()
                 try spoilPart(transfer, receiver)
                 return false

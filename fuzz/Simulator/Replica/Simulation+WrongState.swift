@@ -16,6 +16,7 @@ extension Simulation {
             throw .correctness("cannot change the state of \(victim.number): \(error)")
         }
         trace("the state of \(victim.number) is wrong")
+        tookEffect(.wrongState, at: victim)
         victim.isWrong = true
         wasSomebodyWrong = true
     }

@@ -50,7 +50,13 @@ public struct ClientOperation: Sendable {
     public var payload: Bytes?
     var called: Int
     var calledAt: UInt64
-    var isOpen = true
+    /// The replica that was asked.
+    var replica: Int = 0
+    /// When the client had a reply or gave up.
+    var endedAt: UInt64?
+    var isOpen: Bool { endedAt == nil }
+    /// Kept only for a `Recording`.
+    var reply: ClientReply?
     /// The client was told that its command is not even proposed.
     public var isRefused = false
     /// A digest of the answer; nil while nothing of use was heard.

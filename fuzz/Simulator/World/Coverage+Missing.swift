@@ -14,7 +14,9 @@ extension Coverage {
                 let times = count(of: fault, .follower) + count(of: fault, nil)
                 if times == 0 { missing.append("\(fault) met nobody") }
             } else {
-                if count(of: fault, .follower) == 0 { missing.append("\(fault) met no follower") }
+                if !fault.strikesLeader, count(of: fault, .follower) == 0 {
+                    missing.append("\(fault) met no follower")
+                }
                 if count(of: fault, .leader) == 0 { missing.append("\(fault) met no leader") }
             }
         }

@@ -16,7 +16,7 @@ public struct Coverage: Sendable, Hashable {
     }
 
     /// What leaders did that shows that a limit or a lease is within reach.
-    public enum Reach: String, Sendable, CaseIterable {
+    public enum Reach: Int, Sendable, CaseIterable {
         /// Reads, or what a replica asked for many at once, were answered by a lease.
         case leaseRead
         /// A proposal was too much beyond what is committed.
@@ -37,6 +37,10 @@ public struct Coverage: Sendable, Hashable {
         case repeatedWrite
         /// A keyspace file was replaced by its copy; a replica asked for that by itself.
         case defragmented, automaticDefragment
+        /// A brief round stopped before a long entry; a read waited for the round after it.
+        case interruptedRound, gatheredRead
+        /// A quorum served reads and writes under a partition that did not heal.
+        case servedInPartition
     }
 
     /// Row by fault in the order of `FaultKind.allCases`; then a number for each finding, and for
@@ -64,8 +68,7 @@ public struct Coverage: Sendable, Hashable {
     }
 
     private static func place(of reach: Reach) -> Int {
-        FaultKind.allCases.count * roles.count + Finding.allCases.count
-            + (Reach.allCases.firstIndex(of: reach) ?? 0)
+        FaultKind.allCases.count * roles.count + Finding.allCases.count + reach.rawValue
     }
 
     private static func place(of fault: FaultKind, _ role: Role?) -> Int {
@@ -110,7 +113,7 @@ public struct Coverage: Sendable, Hashable {
             return fault.rawValue.padded(18) + cells.joined()
         }
         let findings = Finding.allCases.map { "\($0.rawValue) \(count(of: $0))" }
-        let reached = Reach.allCases.map { "\($0.rawValue) \(count(of: $0))" }
+        let reached = Reach.allCases.map { "\($0) \(count(of: $0))" }
         return [head] + rows + [
             "found: " + findings.joined(separator: ", "),
             "reached: " + reached.joined(separator: ", "),
@@ -119,7 +122,7 @@ public struct Coverage: Sendable, Hashable {
 }
 
 extension String {
-    fileprivate func padded(_ width: Int) -> String {
+    func padded(_ width: Int) -> String {
         self + String(repeating: " ", count: max(1, width - count))
     }
 }

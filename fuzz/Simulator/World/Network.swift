@@ -2,6 +2,13 @@ import Basics
 
 /// Who can reach whom, by replica number, and how fast.
 struct Network: Sendable {
+    struct Link: Equatable {
+        var from: Int
+        var to: Int
+    }
+
+    /// How often it has healed.
+    private(set) var heals: Int = 0
     private var size: Int
     private var blocked: [Bool]
     /// Packets of a clogged link wait until then.
@@ -25,8 +32,24 @@ struct Network: Sendable {
         cloggedUntil[link(from, to)] = until
     }
 
-    mutating func heal() {
-        for position in blocked.indices { blocked[position] = false }
+    func cuts(among numbers: [Int]) -> [Link] {
+        numbers.flatMap { from in
+            numbers.filter { isBlocked(from, $0) }.map { Link(from: from, to: $0) }
+        }
+    }
+
+    /// Cuts or mends both directions of all links between two groups.
+    mutating func set(_ group: [Int], _ others: [Int], isCut: Bool) {
+        for a in group {
+            for b in others { (blocked[link(a, b)], blocked[link(b, a)]) = (isCut, isCut) }
+        }
+    }
+
+    mutating func heal() { heal(among: Array(1...size)) }
+
+    mutating func heal(among numbers: [Int]) {
+        heals += 1
+        set(numbers, numbers, isCut: false)
     }
 
     mutating func unclog() {

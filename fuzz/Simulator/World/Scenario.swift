@@ -43,6 +43,8 @@ public struct Scenario: Sendable {
 
     public var faults: [FaultKind] = []
 
+    private var changesMembers: Bool { faults.contains(.churn) || faults.contains(.splitChange) }
+
     var hasDefaultTimeouts: Bool {
         (heartbeatMilliseconds, electionMilliseconds) == (50, 300)
     }
@@ -84,7 +86,7 @@ public struct Scenario: Sendable {
             faults.append(fault)
         }
         places = replicas
-        if faults.contains(.churn) { places = min(7, replicas + random.below(5)) }
+        if changesMembers { places = min(7, replicas + random.below(5)) }
         if faults.contains(.learner) { places = max(places, min(7, replicas + 1)) }
         drawLimits(&random)
         hasReadLeases = random.chance(1, in: 2) && mayHaveReadLeases
@@ -188,14 +190,44 @@ public struct Scenario: Sendable {
     }
 
     /// What `leaveOut` knows beside the faults.
-    public static let weather = [
-        "loss", "duplicates", "late", "rush", "drift", "slowness", "watchers", "limits",
-        "readLeases", "users", "priorities",
-    ]
+    public static let weather = (Catalog.conditions + Catalog.features).map(\.name)
 
-    mutating func leaveOut(_ names: [String]) {
-        faults.removeAll { names.contains($0.rawValue) }
-        if !faults.contains(.churn), !faults.contains(.learner) { places = replicas }
+    /// Puts what was chosen in the place of what was drawn.
+    mutating func steer(_ steering: Steering, _ random: inout SeededRandom) {
+        var spares: Int = places - replicas
+        if steering.choosesFaults {
+            faults = steering.faults
+            leaveOut(Catalog.conditions.map(\.name))
+            bringIn(steering.only, &random)
+            faultInterval = min(faultInterval, 3_000 * electionMilliseconds)
+            hasReadLeases = hasReadLeases && mayHaveReadLeases
+            if replicas < steering.replicaRange.lowerBound { replicas = 3 }
+            replicas = min(replicas, steering.replicaRange.upperBound)
+            spares = changesMembers ? 2 : 0
+        }
+        leaveOut(steering.without)
+        if !changesMembers, !faults.contains(.learner) { spares = 0 }
+        replicas = steering.replicas ?? replicas
+        places = min(Steering.replicasMax, replicas + spares + steering.newcomers)
+    }
+
+    private mutating func bringIn(_ names: [String], _ random: inout SeededRandom) {
+        if names.contains("loss") { lossPer10000 = 300 + random.below(2_700) }
+        if names.contains("duplicates") { duplicatePer10000 = 300 + random.below(1_700) }
+        if names.contains("late") { latePer10000 = 300 + random.below(2_700) }
+        if names.contains("drift") { driftPerMille = [10, 100, 300][random.below(3)] }
+        if names.contains("slowness") { diskSlowness = UInt64(5 + random.below(20)) }
+        if names.contains("rush") {
+            rushingClients = 3 + random.below(5)
+            thinkMax = UInt64(500 + random.below(5_000))
+        } else {
+            // So that the steps go to the faults, and not to a moment's requests.
+            thinkMax = max(thinkMax, 100_000)
+        }
+    }
+
+    private mutating func leaveOut(_ names: [String]) {
+        faults.removeAll { ([$0] + $0.general).map(\.rawValue).contains(where: names.contains) }
         if names.contains("loss") { lossPer10000 = 0 }
         if names.contains("duplicates") { duplicatePer10000 = 0 }
         if names.contains("late") { latePer10000 = 0 }
@@ -242,6 +274,18 @@ public enum FaultKind: String, Sendable, CaseIterable {
     case transfer, churn
     case learner, lostLearner, removedJoiner
     case defragment, move
+    case isolateLeader, oneWayLink, bridge, flap, splitChange
+
+    /// The faults of which it is a special case, and with which it is left out.
+    fileprivate var general: [FaultKind] {
+        switch self {
+        case .isolateLeader: [.isolate]
+        case .oneWayLink: [.oneWay]
+        case .bridge, .flap: [.partition]
+        case .splitChange: [.partition, .churn]
+        default: []
+        }
+    }
 
     /// In how many of a hundred seeds it happens.
     var share: Int {
@@ -255,6 +299,7 @@ public enum FaultKind: String, Sendable, CaseIterable {
         case .learner, .defragment: 30
         case .move: 20
         case .lostLearner: 70
+        case .isolateLeader, .oneWayLink, .bridge, .flap, .splitChange: 10
         }
     }
 }

@@ -10,7 +10,8 @@ extension Simulation {
     func startOperation(_ client: Int) {
         guard !areClientsStopped else { return }
         position += 1
-        let request = drawRequest(client)
+        let probe = drawProbe(client)
+        let request = probe?.request ?? drawRequest(client)
         var operation = ClientOperation(
             client: client, request: request, called: position, calledAt: now)
         if case .command(let command) = request { operation.payload = command.encode() }
@@ -19,6 +20,8 @@ extension Simulation {
         let number = operations.count - 1
         var target = clients[client].target
         if target == 0 || random.chance(1, in: 5) { target = drawReplica().number }
+        if let probe { target = probe.replica }
+        operations[number].replica = target
         trace("client \(client) asks \(target) for \(number): \(request.text)")
         queue.add(
             .clientRequest(operation: number, replica: target),
@@ -112,7 +115,8 @@ extension Simulation {
     func takeReply(_ operation: Int, _ reply: ClientReply) {
         guard operations[operation].isOpen else { return }
         let client = operations[operation].client
-        operations[operation].isOpen = false
+        operations[operation].endedAt = now
+        if timeline != nil { operations[operation].reply = reply }
         position += 1
         operations[operation].returned = position
         clients[client].target = 0
@@ -151,6 +155,7 @@ extension Simulation {
             }
             trace("client \(client) has \(operation): kept alive")
         }
+        if quorumService != nil { noteService(operations[operation]) }
         hash.add(UInt64(operation))
         queue.add(.clientStart(client), at: now + 1 + below(thinkMax(client)))
     }
@@ -159,13 +164,14 @@ extension Simulation {
     /// a few requests are enough.
     private func thinkMax(_ client: Int) -> UInt64 {
         if isCalm { return 10_000_000 }
+        if quorumService != nil { return 300_000 }
         let isServed = clients[client].successes >= clients[client].successesWanted
         return isServed ? max(scenario.thinkMax, 400_000) : scenario.thinkMax
     }
 
     func takeTimeout(_ operation: Int) {
         guard operations[operation].isOpen else { return }
-        operations[operation].isOpen = false
+        operations[operation].endedAt = now
         trace("client \(operations[operation].client) gives \(operation) up")
         let client = operations[operation].client
         queue.add(.clientStart(client), at: now + below(thinkMax(client)))

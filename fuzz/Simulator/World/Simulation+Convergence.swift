@@ -13,8 +13,6 @@ extension Simulation {
     func converge() throws(Violation) {
         isHealed = true
         let healed = now
-        steadySince = now
-        network.heal()
         network.unclog()
         chooseCore()
         for replica in replicas where !replica.isGone {
@@ -26,6 +24,12 @@ extension Simulation {
             if replica.files.syncsUntilFailure != nil { replica.files.syncsUntilFailure = nil }
             if replica.process == nil, replica.condition == .good { try start(replica) }
         }
+        try outlastPartition()
+        network.heal()
+        steadySince = now
+        // A replica that returns with a newer term causes one more election.
+        let quiet: UInt64 = max(healed + scenario.latestDelivery, now + 5_000_000)
+        timeline?.phases.append((now, "healed"))
         trace("healed; gone: \(replicas.filter(\.isGone).map(\.number))")
         for client in clients.indices {
             clients[client].successesWanted = clients[client].successes + Self.operationsWanted
@@ -42,7 +46,7 @@ extension Simulation {
         try go("damage is found") { self.replicas.allSatisfy { $0.isGone || !$0.isRotten } }
         try go("wrong states are found") { self.replicas.allSatisfy { $0.isGone || !$0.isWrong } }
         isDamageFound = true
-        if scenario.hasDefaultTimeouts { try rest(notBefore: healed + scenario.latestDelivery) }
+        if scenario.hasDefaultTimeouts { try rest(notBefore: quiet) }
         areClientsStopped = true
         try go("the replicas agree") { self.agree }
         try go("all are in service") {
@@ -103,6 +107,7 @@ extension Simulation {
     /// Who is left: everybody while a replica is being replaced, because its learner counts on
     /// all the others; else any quorum.
     private func chooseCore() {
+        guard !options.steering.choosesFaults || scenario.faults.contains(.kill) else { return }
         guard random.chance(1, in: 2), replicas.allSatisfy(\.isSettled),
             replicas.allSatisfy({ !$0.isDamaged && !$0.hasLostTail && !$0.isRotten }),
             !wasSomebodyWrong,

@@ -14,23 +14,29 @@ extension Simulation {
     func injectFault() throws(Violation) {
         guard !isHealed else { return }
         queue.add(.fault, at: now + scenario.faultInterval / 2 + below(scenario.faultInterval))
-        if random.chance(1, in: 3) {
+        if random.chance(1, in: 3), now >= cutUntil {
             network.heal()
             network.unclog()
             return trace("the network heals")
         }
-        let choices = scenario.faults.filter { $0 != .snapshotCut }
+        let choices = (isOvertime ? ledger.owed : scenario.faults).filter { $0 != .snapshotCut }
         guard !choices.isEmpty else { return }
         let fault = choices[random.below(choices.count)]
         let victim = drawVictim(of: fault)
         guard isAllowed(fault, victim) else { return }
-        trace("fault: \(fault.rawValue) at \(victim.number)")
-        coverage.note(fault, victim.process?.core.raft?.role)
+        // The learner is spared for the faults that only it can suffer.
+        let isSpared = victim.condition == .learning && ledger.owed.contains(where: \.needsLearner)
+        guard !isSpared || fault.needsLearner else { return }
+        // Its partition comes when a leader has taken the change up.
+        if fault != .splitChange { attempt(fault, at: victim) }
+        if fault.isImmediate, victim.process != nil { tookEffect(fault, at: victim) }
         try inject(fault, victim)
     }
 
     func isAllowed(_ fault: FaultKind, _ victim: SimulatedReplica) -> Bool {
         switch fault {
+        // It might take away the learner that is still needed as a victim.
+        case .churn where ledger.owed.contains(where: \.needsLearner): false
         case .syncError, .bitRot, .spareRot, .misdirectedWrite, .misread, .keyspaceRot,
             .wrongState, .lostDirectory, .churn:
             // After members were changed, the quorum may need everybody for a while.
@@ -39,6 +45,9 @@ extension Simulation {
                 && replicas.allSatisfy { $0.isSettled && !$0.isDamaged && !$0.isRotten }
                 && replicas.allSatisfy { !$0.files.isHarmedWhereUnused && !$0.isWrong }
                 && replicas.allSatisfy { !$0.hasLostTail && $0.files.syncsUntilFailure == nil }
+        case .splitChange: isAllowed(.churn, victim)
+        case .isolateLeader, .oneWayLink, .flap: mayCutForAWhile && victim === currentLeader
+        case .bridge: mayCutForAWhile
         case .learner:
             lastChurn == 0 || now > lastChurn + 10_000_000
         case .lostLearner: isPlainLearner(victim)
@@ -81,9 +90,8 @@ extension Simulation {
 
     private func inject(_ fault: FaultKind, _ victim: SimulatedReplica) throws(Violation) {
         switch fault {
-        case .partition: network.split(&random)
-        case .oneWay: network.cutOneWay(&random)
-        case .isolate: network.isolate(victim.number)
+        case .partition, .oneWay, .isolate: cutAtRandom(fault, victim)
+        case .isolateLeader, .oneWayLink, .bridge, .flap: cutForAWhile(fault, victim)
         case .clog: clog(victim)
         case .kill: crash(victim, losesPower: false)
         case .powerCut: crash(victim, losesPower: true)
@@ -127,7 +135,7 @@ extension Simulation {
         case .learner: try takeInLearner()
         case .lostLearner: loseLearner(victim)
         case .removedJoiner: removeJoiner(victim)
-        case .churn: if random.chance(1, in: 2) { try grow() } else { shrink(victim) }
+        case .churn, .splitChange: if random.chance(1, in: 2) { try grow() } else { shrink(victim) }
         case .defragment: askToDefragment(victim)
         case .move: move(victim)
         case .snapshotCut: break
@@ -137,7 +145,10 @@ extension Simulation {
     private func clog(_ victim: SimulatedReplica) {
         for other in replicas where other.number != victim.number {
             let until = now + below(2_000_000)
-            if random.chance(2, in: 3) { network.clog(victim.number, other.number, until: until) }
+            if random.chance(2, in: 3) {
+                network.clog(victim.number, other.number, until: until)
+                if other.process != nil { tookEffect(.clog, at: victim) }
+            }
             if random.chance(1, in: 3) { network.clog(other.number, victim.number, until: until) }
         }
     }
@@ -147,7 +158,9 @@ extension Simulation {
         let any = drawReplica()
         switch fault {
         case .lostLearner: return replicas.first(where: isPlainLearner) ?? any
-        case .removedJoiner: return replicas.first { $0.condition == .beingReplaced } ?? any
+        case .isolateLeader, .oneWayLink, .flap: return currentLeader ?? any
+        case .removedJoiner:
+            return ledger.joiner ?? replicas.first { $0.condition == .beingReplaced } ?? any
         default: break
         }
         switch random.below(4) {
@@ -190,6 +203,7 @@ extension Simulation {
         } catch {
             throw .correctness("cannot damage the log: \(error)")
         }
+        tookEffect(fault, at: victim)
         if random.chance(2, in: 3) { crash(victim, losesPower: false) }
     }
 
@@ -217,6 +231,7 @@ extension Simulation {
         } catch {
             throw .correctness("cannot damage the log: \(error)")
         }
+        tookEffect(.spareRot, at: victim)
         if random.chance(1, in: 3) { crash(victim, losesPower: random.chance(1, in: 2)) }
     }
 
@@ -238,6 +253,7 @@ extension Simulation {
     private func rot(_ victim: SimulatedReplica) {
         guard let damage = KeyspaceRot.strike(victim.keyspaceFile, &random) else { return }
         trace("the table \(damage.table) of \(victim.number) is damaged")
+        tookEffect(.keyspaceRot, at: victim)
         victim.rot = damage
         victim.rottenFile = KeyspaceRot.identity(of: victim.keyspaceFile)
         victim.isRotInUse = true
@@ -252,5 +268,17 @@ extension Simulation {
 
     func term(_ replica: SimulatedReplica) -> UInt64 {
         replica.process?.core.raft?.term ?? 0
+    }
+}
+
+extension FaultKind {
+    /// Whether it is sure to take effect at once on a replica that runs.
+    fileprivate var isImmediate: Bool {
+        switch self {
+        case .kill, .powerCut, .blackout, .pause, .slowDisk, .clockJump, .wallClockSet, .fullDisk,
+            .lowDisk, .lostDirectory:
+            true
+        default: false
+        }
     }
 }

@@ -36,11 +36,10 @@ extension Simulation {
             }
             guard !isHealed else { return }
             switch random.below(40) {
-            case 0: replica.condition = .beingReplaced
+            case 0 where !ledger.owed.contains(.lostLearner): replica.condition = .beingReplaced
             case 1...2: askLeader(.changeMembers(.replace(name: known.name)))
             case 3...10 where scenario.faults.contains(.lostLearner) && isPlainLearner(replica):
-                trace("fault: lostLearner at \(replica.number)")
-                coverage.note(.lostLearner, process.core.raft?.role)
+                attempt(.lostLearner, at: replica)
                 loseLearner(replica)
             default: break
             }
@@ -61,7 +60,7 @@ extension Simulation {
                 network.block(other.number, leader.number)
             }
             queue.add(.networkHeals, at: now + below(timeout * 2))
-        case 1:
+        case 1 where !ledger.owed.contains(.lostLearner):
             leader.pausedUntil = now + timeout * 2 + below(6_000_000)
             learner.condition = .beingReplaced
             learner.isDoomed = true
@@ -75,6 +74,7 @@ extension Simulation {
         guard isPlainLearner(learner) else { return }
         end(learner)
         try lose(learner)
+        tookEffect(.lostLearner, at: learner)
         restartLater(learner)
     }
 
@@ -84,6 +84,7 @@ extension Simulation {
         guard !isHealed, isAllowed(.lostDirectory, replica) else { return }
         trace("fault: \(replica.number), which votes now, loses its directory")
         coverage.note(.lostDirectory, replica.process?.core.raft?.role)
+        tookEffect(.lostLearner, at: replica)
         end(replica)
         replica.condition = .broken
     }
@@ -92,6 +93,9 @@ extension Simulation {
     func removeJoiner(_ replica: SimulatedReplica) {
         let name = replica.settings.name
         let known = currentLeader?.process?.environment.status.members.first { $0.name == name }
+        if known == nil, replica === ledger.joiner {
+            return askLeader(.changeMembers(.add(member(replica.number), staysLearner: false)))
+        }
         guard let known, committed.membership.joining.contains(known.id) else { return }
         askLeader(.changeMembers(.remove(known.id)))
     }

@@ -38,6 +38,7 @@ extension Simulation {
         guard let mover, let host = pendingHost else { return }
         trace("operator: \(mover.number) moves to \"\(host)\"")
         mover.host = host
+        tookEffect(.move, at: mover)
         // Leases may end late while the others look for it.
         heldUpUntil = max(heldUpUntil, now + 15_000_000)
         guard mover.process != nil else { return }

@@ -8,7 +8,7 @@ import WriteAheadLog
 extension Simulation {
     func operatorLooks() throws(Violation) {
         queue.add(.operatorLooks, at: now + 300_000)
-        if isHealed { try checkLeases() }
+        if isHealed, quorumService == nil { try checkLeases() }
         decideWhoIsWrong()
         try followMove()
         for replica in replicas where !replica.isGone {

@@ -62,6 +62,10 @@ extension Simulation {
         return .range(RangeRequest(.all))
     }
 
+    func drawRequest(_ client: Int, _ access: QuorumService.Access) -> ClientRequest {
+        access == .read ? .range(RangeRequest(drawRange())) : .command(.commit(drawCommit(client)))
+    }
+
     /// Some leases are so long that the followers are told of the remaining time.
     private func drawSeconds() -> Int64 {
         Int64(random.chance(1, in: 3) ? 11 + random.below(15) : 1 + random.below(6))

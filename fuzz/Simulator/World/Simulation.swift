@@ -13,8 +13,9 @@ public final class Simulation {
         public var seed: UInt64
         /// Events before the cluster is healed.
         public var steps = 8_000
-        /// Faults and kinds of weather to leave out, by name, to see which of them matter.
-        public var without: [String] = []
+        public var steering: Steering = Steering()
+        /// The run ends before this step, in or after which it is known to crash.
+        public var crashStep: Int?
         /// Where replicas keep their directories; made and removed by the caller.
         public var scratchDirectory = ""
         /// Called when a calm stretch begins, with true, and when it ends.
@@ -55,6 +56,11 @@ public final class Simulation {
     var network: Network
     var replicas: [SimulatedReplica] = []
     var coverage = Coverage()
+    var ledger: FaultLedger
+    /// Only a `Recording` keeps one.
+    var timeline: Timeline?
+    /// Until then the network does not heal by chance.
+    var cutUntil: UInt64 = 0
     /// The first thing that was broken; set by calls that cannot throw.
     var violation: Violation?
 
@@ -64,10 +70,12 @@ public final class Simulation {
     var committed = CommittedLog()
     var leaseOracle: LeaseOracle
     var commandTimes = CommandTimes()
+    /// Set while a partition lasts beyond the other faults.
+    var quorumService: QuorumService?
     /// When entries were first applied, by index - 1: positions in the history.
     var appliedPositions: [Int] = []
 
-    /// No further faults; the network is whole.
+    /// No further faults. The network is whole, except while `quorumService` is set.
     var isHealed = false
     /// Damage and wrong states that the faults left have been found since.
     var isDamageFound = false
@@ -104,7 +112,8 @@ public final class Simulation {
         self.options = options
         random = SeededRandom(seed: options.seed &* 0x2545_f491_4f6c_dd1d &+ 1)
         var scenario = Scenario(&random)
-        scenario.leaveOut(options.without)
+        scenario.steer(options.steering, &random)
+        ledger = FaultLedger(owed: options.steering.faults)
         self.scenario = scenario
         network = Network(scenario.places)
         leaseOracle = LeaseOracle(driftPerMille: scenario.driftPerMille)
@@ -120,8 +129,9 @@ public final class Simulation {
                 replica.settings.keyspace.onDamage = { _ in }
             }
         }
+        try stopBeforeCrash()
         try begin()
-        while steps < options.steps { try step() }
+        try runWithFaults()
         try converge()
         let undecided = try checkHistory()
         for replica in replicas {
@@ -148,7 +158,7 @@ public final class Simulation {
             replicas.append(replica)
         }
         for replica in activeReplicas { try start(replica) }
-        if scenario.faults.contains(.learner) { try takeInLearner() }
+        try provideNewcomers()
         for _ in 0..<scenario.clients + scenario.rushingClients { clients.append(Client()) }
         for client in clients.indices {
             queue.add(.clientStart(client), at: below(scenario.thinkMax))
@@ -195,6 +205,8 @@ public final class Simulation {
     /// Makes the next thing happen.
     func step() throws(Violation) {
         steps += 1
+        try stopBeforeCrash()
+        defer { timeline?.observe(activeReplicas, network, now: now) }
         let due = queue.nextTime ?? .max
         if let replica = nextRound(before: due) {
             now = max(now, replica.roundAt)
@@ -209,6 +221,14 @@ public final class Simulation {
             try handle(event)
         }
         if let violation { throw violation }
+    }
+
+    private func stopBeforeCrash() throws(Violation) {
+        guard steps == options.crashStep else { return }
+        throw Violation(
+            kind: .crash,
+            message: "The process crashed in step \(steps) or soon after. Its standard error says "
+                + "where, and --trace prints the events before.")
     }
 
     /// The replica whose core is to run next, if that is before `due`. The rounds are not in the
@@ -256,7 +276,9 @@ public final class Simulation {
         case .spaceFreed(let number):
             replicas[number - 1].files.capacityBytes = nil
             replicas[number - 1].hasLowDisk = false
-        case .networkHeals: network.heal()
+        case .networkHeals: if !isHealed, now >= cutUntil { network.heal() }
+        case .flap(let one, let other, let heals): flap(one, other, heals: heals)
+        case .memberChangeBegun(let leader): splitDuringChange(replicas[leader - 1])
         case .directoryLost(let number): try directoryLost(replicas[number - 1])
         case .fault: try injectFault()
         case .operatorLooks: try operatorLooks()

@@ -21,6 +21,8 @@ enum SimulationEvent: Sendable {
     case restart(Int, epoch: Int)
     case spaceFreed(Int)
     case networkHeals
+    case flap(Int, Int, heals: Int)
+    case memberChangeBegun(leader: Int)
     case directoryLost(Int)
     case fault
     case operatorLooks

@@ -1,0 +1,170 @@
+"""Steering raft-fuzz, and its report in headless Chromium. All of it holds for any seed."""
+
+import contextlib
+import json
+import os
+import pathlib
+import pty
+import re
+import subprocess
+import tempfile
+import unittest
+
+from browser import capture, chromium, new_page
+from cluster import BINARIES, run
+
+FUZZ = f"{BINARIES}/raft-fuzz"
+DATA = re.compile(r'(?<=<script id="run" type="application/json">).*')
+
+
+class FuzzTools:
+    def setUp(self):
+        self.folder = pathlib.Path(self.enterContext(tempfile.TemporaryDirectory()))
+        self.report = self.folder / "run.html"
+
+    def fuzz(self, line, check=True):
+        return run([FUZZ, *line.split()], cwd=self.folder, check=check, timeout=300)
+
+    def record(self, line):
+        self.fuzz(f"--seed 5 --report run.html {line}")
+        return json.loads(DATA.search(self.report.read_text()).group())
+
+
+class SteeringTests(FuzzTools, unittest.TestCase):
+    def test_every_listed_fault_happens_however_few_the_steps(self):
+        scenarios, faults, _ = (re.findall(r"^  (\S+)", part, re.MULTILINE)
+                                for part in self.fuzz("--list").out.split("\n\n"))
+        self.assertEqual(scenarios, ["isolated-leader", "one-way-link", "bridge", "flapping-link",
+                                     "partition-during-member-change"])
+        for fault in faults[:faults.index("loss")]:
+            with self.subTest(fault):
+                seen = self.record(f"--only {fault} --replicas 3 --steps 1")["timeline"]["faults"]
+                self.assertEqual({each["name"] for each in seen}, {fault})
+
+    def test_scenarios_cut_what_they_name(self):
+        for name, links in [("isolated-leader", 8), ("one-way-link", 1), ("flapping-link", 2),
+                            ("bridge", 8)]:
+            with self.subTest(name):
+                timeline = self.record(f"--scenario {name} --replicas 5 --steps 1")["timeline"]
+                cut = next(cut for cut in timeline["cuts"] if cut["links"])
+                self.assertEqual(len(cut["links"]), links)
+                self.assertEqual([phase["name"] for phase in timeline["phases"]],
+                                 ["faults", "lasting partition", "healed"])
+                if name == "bridge":
+                    self.assertEqual(len({end for link in cut["links"] for end in link}), 4)
+                    continue
+                victim = timeline["faults"][0]["replica"]
+                self.assertTrue(all(victim in link for link in cut["links"]))
+                states = [state["name"] for state in timeline["lanes"][victim - 1]
+                          if state["time"] <= cut["time"]]
+                self.assertEqual(states[-1], "leader")
+
+    def test_refusals_name_their_cause(self):
+        for line, cause in {
+            "--only kill,partiton": '--only does not take "partiton"',
+            "--without kil": '--without does not take "kil"',
+            "--scenario brige": '--scenario does not take "brige"',
+            "--only ,": "at least one fault",
+            "--only kill --without kill": "--without kill cannot be combined",
+            "--scenario bridge --scenario one-way-link": "can be given once",
+            "--replicas 8": "from 1 to 7",
+            "--replicas 1 --only partition": "from 2 to 7 for partition",
+            "--replicas 7 --only learner": "from 1 to 6 for learner",
+            "--seed 1 --seeds 5": "--seed runs one seed",
+            "--minutes 1 --seeds 5": "cannot be combined",
+            f"--first-seed {2**64 - 2}": "the last seed must be less",
+            "--list --seed 1": "no other options",
+            "--report absent/run.html": "absent/run.html: No such file",
+            "--report same --history ./same": "the same file",
+        }.items():
+            with self.subTest(line):
+                done = self.fuzz(line, check=False)
+                self.assertEqual((done.code, done.out), (64, ""))
+                self.assertIn(cause, done.err)
+
+    def test_a_full_disk_is_an_error(self):
+        done = self.fuzz("--seed 1 --steps 1 --history /dev/full", check=False)
+        self.assertEqual(done.code, 74)
+        self.assertIn("/dev/full", done.err)
+
+    def test_only_a_terminal_shows_progress(self):
+        self.assertEqual(self.fuzz("--seeds 2 --steps 1").err, "")
+        screen, terminal = pty.openpty()
+        self.addCleanup(os.close, screen)
+        with subprocess.Popen([FUZZ, "--seeds", "2", "--steps", "1"], stderr=terminal,
+                              stdout=terminal, env={**os.environ, "TERM": "xterm"}):
+            os.close(terminal)
+            shown = b""
+            with contextlib.suppress(OSError):
+                while piece := os.read(screen, 4096):
+                    shown += piece
+        self.assertRegex(shown, rb"(?s)\r0 of 2 seeds.*\r2 of 2 seeds.*\r\x1b\[Kfault ")
+
+    def test_history_reads_only_what_was_written_before(self):
+        (self.folder / "history.json").write_text("longer than any history " * 500_000)
+        self.fuzz("--seed 5 --only kill --without users --history history.json")
+        operations = json.loads((self.folder / "history.json").read_text())["operations"]
+        writers = {(part["key"], part["value"]): op for op in operations
+                   for part in op["request"].get("success", []) if part["type"] == "put"}
+        pairs = [(writers[item["key"], item["value"]], op) for op in operations
+                 for item in op.get("response", {}).get("kvs", [])]
+        self.assertTrue(pairs)
+        for write, read in pairs:
+            self.assertTrue(write["call"] < write["applied"] < read["return"], (write, read))
+
+
+class ReportTests(FuzzTools, unittest.TestCase):
+    @classmethod
+    def setUpClass(cls):
+        cls.browser = cls.enterClassContext(chromium())
+
+    def open(self):
+        page, seen = new_page(self.browser), []
+        self.addCleanup(page.close)
+        page.on("pageerror", lambda error: seen.append(error.stack))
+        page.on("request", lambda request: seen.append(request.url))
+        self.addCleanup(self.assertEqual, seen, [self.report.as_uri()])
+        page.goto(self.report.as_uri())
+        return page
+
+    def test_clean_seed(self):
+        flags = "--scenario isolated-leader --only kill --replicas 3"
+        recorded = self.record(flags)
+        page = self.open()
+        capture(page, "raft-fuzz")
+        self.assertEqual(page.inner_text("#verdict"), "Passed")
+        self.assertEqual(page.inner_text("#command"), f"raft-fuzz --seed 5 {flags}")
+        self.assertFalse(page.is_visible("#violation"))
+        page.get_by_role("button", name="Whole run").click()
+        for kind, text in [("leader", r"Replica \d: leader, term \d"),
+                           ("down", r"Replica \d: down"),
+                           ("partition", r"Partition: (1 \| 2 3|1 3 \| 2|1 2 \| 3),")]:
+            self.assertRegex(page.locator(f"#chart .{kind} title").first.text_content(), text)
+        bars = page.locator("#chart .operation")
+        self.assertEqual(bars.count(), len(recorded["operations"]))
+        page.locator("#chart .phase").last.click()
+        self.assertIn("healed", page.inner_text("#details"))
+
+        box = page.locator("#chart").bounding_box()
+        page.mouse.move(box["x"] + 200, box["y"] + 5)
+        page.mouse.down()
+        page.mouse.move(box["x"] + 400, box["y"] + 5)
+        page.mouse.up()
+        self.assertLess(bars.count(), len(recorded["operations"]))
+        page.get_by_role("button", name="Faults").click()
+        page.locator("#operations button").first.click()
+        self.assertIn("Operation 0: client", page.inner_text("#details"))
+        page.set_viewport_size({"width": 390, "height": 844})
+        self.assertLessEqual(page.evaluate("document.documentElement.scrollWidth"), 390)
+
+    def test_violation(self):
+        """This build has no bug to find, so the violation is put into a clean seed's page."""
+        recorded = self.record("--only kill --replicas 3")
+        message = "operation 7: <img src=x> was acknowledged and is not in the log"
+        recorded["violation"] = {"kind": "correctness", "message": message}
+        self.report.write_text(DATA.sub(lambda _: json.dumps(recorded), self.report.read_text()))
+        page = self.open()
+        self.assertEqual(page.inner_text("#verdict"), "Correctness violation")
+        self.assertEqual(page.inner_text("#violation p"), message)
+        self.assertEqual(page.text_content("#chart text.broke"), "violation: operation 7")
+        self.assertIn("Operation 7: client", page.text_content("#chart .chosen"))

@@ -1,0 +1,290 @@
+/// The script of the page, in three parts of one module. Times are microseconds.
+extension ReportPage {
+    /// The run, and the words for what is in it.
+    static let wording: String = #"""
+        const $ = selector => document.querySelector(selector);
+        const run = JSON.parse($("#run").textContent);
+        const spans = list =>
+          list.map((item, i) => ({ ...item, end: list[i + 1]?.time ?? run.end }));
+        const lanes = run.timeline.lanes.map(spans);
+        const cuts = spans(run.timeline.cuts).filter(cut => cut.links.length);
+        const phases = spans(run.timeline.phases);
+        const faults = run.timeline.faults;
+        const operations =
+          run.operations.map(op => ({ ...op, time: op.callTime, end: op.endTime ?? run.end }));
+        const clients = [...new Set(operations.map(op => op.client))].sort((a, b) => a - b);
+        // A bad history is found at the end of the run, but is about an earlier operation.
+        const culprit =
+          operations[run.violation?.message.match(/(?:no place for \[|^operation )(\d+):/)?.[1]];
+        const brokenAt = culprit?.end ?? run.end;
+
+        const seconds = (time, digits = 3) => `${(time / 1e6).toFixed(digits)} s`;
+        const during = span => `${seconds(span.time)} to ${seconds(span.end)}`;
+        const count = (n, noun) => `${n.toLocaleString("en")} ${noun}${n === 1 ? "" : "s"}`;
+        const short = value => String(value).replace(/\.+$/, "…");
+        const stateText = state => state.term ? `${state.name}, term ${state.term}` : state.name;
+        const faultText = fault =>
+          `${fault.name}${fault.replica ? ` at replica ${fault.replica}` : ""}: ${fault.summary}`;
+
+        function cutText(cut) {
+          const isCut = (a, b) => cut.links.some(([from, to]) => from === a && to === b);
+          const all = lanes.flatMap((lane, i) => lane[0]?.time <= cut.time ? [i + 1] : []);
+          const groups = [...new Set(all.map(a => all.filter(b => !isCut(a, b)).join(" ")))];
+          if (groups.join(" ").split(" ").length === all.length) return groups.join(" | ");
+          return cut.links.filter(([a, b]) => a < b || !isCut(b, a))
+            .map(([a, b]) => `${a}${isCut(b, a) ? "↔" : "→"}${b}`).join(", ") + " cut";
+        }
+
+        function requestText(request) {
+          const { type, key, end, revision } = request;
+          if (request.compare) {
+            // The other comparisons always hold, and only make the request unique.
+            const tests = request.compare.filter(test => test.key.startsWith("key")).map(test =>
+              `if ${test.key} ${test.value ? "= " + short(test.value) : "@" + test.modRevision}: `);
+            return tests.join("") + request.success.map(requestText).join(", ");
+          }
+          if (type === "put") return `put ${key} = ${short(request.value)}`;
+          if (request.lease) return `${type} lease ${request.lease}`;
+          const keys = key === "" ? "all" : end ? `[${key}, ${end})` : key;
+          return [type === "range" ? "get" : type, keys, revision && `@${revision}`]
+            .filter(Boolean).join(" ");
+        }
+
+        function answerText({ response, outcome, error }) {
+          if (!response) return `${outcome}: ${error ?? "no answer"}`;
+          if (!response.revision) return response.error ?? "ok";
+          return `revision ${response.revision}`
+            + (response.succeeded === false ? ", comparison failed" : "");
+        }
+
+        function operationText(op) {
+          const found = (op.response?.kvs ?? op.response?.results?.flat() ?? [])
+            .map(kv => `\n           ${kv.key} = ${short(kv.value)} @${kv.modRevision}`);
+          return `Operation ${op.id}: client ${op.client} at replica ${op.replica}, ${during(op)}\n`
+            + `request:   ${requestText(op.request)}\nresponse:  ${answerText(op)}`
+            + found.join("");
+        }
+
+        const isRead = request => request.success?.every(isRead) ?? request.type === "range";
+        const kindOf = op =>
+          op.outcome !== "ok" ? op.outcome : isRead(op.request) ? "read" : "write";
+        const events = [
+          ...faults.map(fault => ({ ...fault, text: faultText(fault) })),
+          ...run.timeline.cuts.slice(1).map(cut =>
+            ({ ...cut, text: `network: ${cut.links.length ? cutText(cut) : "all links work"}` })),
+          ...lanes.flatMap((lane, i) => lane
+            .filter((state, n) => /leader|down|paused/.test(state.name + lane[n - 1]?.name))
+            .map(state => ({ time: state.time, text: `replica ${i + 1}: ${stateText(state)}` }))),
+        ].sort((a, b) => a.time - b.time);
+        """#
+
+    /// The lanes, for the stretch of time that is in view.
+    static let chart: String = #"""
+        const chart = $("#chart"), left = 72;
+        let view, chosen, width;
+        const x = time => left + (width - left)
+          * Math.min(1, Math.max(0, (time - view.time) / (view.end - view.time)));
+        const inView = item => item.time <= view.end && (item.end ?? item.time) >= view.time;
+
+        function shape(parent, tag, attributes, text = "") {
+          const node = document.createElementNS(chart.namespaceURI, tag);
+          for (const [name, value] of Object.entries(attributes)) node.setAttribute(name, value);
+          node.textContent = text;
+          return parent.appendChild(node);
+        }
+
+        function group(item, kind, text) {
+          const node = shape(chart, "g", { class: item === chosen ? `${kind} chosen` : kind });
+          shape(node, "title", {}, text);
+          node.onclick = () => choose(item, text);
+          return node;
+        }
+
+        // Shows the first of the labels that fits.
+        function bar(span, kind, y, height, text, labels = []) {
+          const node = group(span, kind, text), from = x(span.time);
+          const width = Math.max(2, x(span.end) - from - 1);
+          shape(node, "rect", { x: from, y, width, height, rx: 2 });
+          const label = labels.find(label => label.length * 6.6 + 8 < width);
+          if (label) shape(node, "text", { x: from + 5, y: y + height / 2 + 4 }, label);
+        }
+
+        function drawFaults(replica, y) {
+          for (const fault of faults.filter(fault => fault.replica === replica && inView(fault))) {
+            const node = group(fault, "fault", `${seconds(fault.time)}: ${faultText(fault)}`);
+            shape(node, "path", { d: `M${x(fault.time)} ${y}l-4.5 -8h9z` });
+          }
+        }
+
+        function drawAxis(bottom) {
+          const least = (view.end - view.time) * 80 / (width - left);
+          const power = 10 ** Math.floor(Math.log10(least));
+          const step = power * [1, 2, 5, 10].find(factor => factor * power >= least);
+          const digits = Math.max(0, 6 - Math.floor(Math.log10(step)));
+          for (let time = Math.ceil(view.time / step) * step; x(time) < width - 20; time += step) {
+            shape(chart, "line", { x1: x(time), x2: x(time), y1: 40, y2: bottom });
+            const place = { x: x(time), y: bottom + 15, class: "tick", "text-anchor": "middle" };
+            shape(chart, "text", place, seconds(time, digits));
+          }
+        }
+
+        function drawChart() {
+          const bottom = 90 + 38 * lanes.filter(lane => lane.length).length + 20 * clients.length;
+          const name = (text, y) => shape(chart, "text", { x: 0, y }, text);
+          width = Math.max(200, chart.clientWidth - 4);
+          chart.replaceChildren();
+          chart.setAttribute("height", bottom + 26);
+          drawAxis(bottom);
+          name("phase", 32);
+          for (const phase of phases.filter(inView)) {
+            bar(phase, "phase", 18, 20, `${phase.name}, ${during(phase)}`, [phase.name]);
+          }
+          name("network", 65);
+          for (const cut of cuts.filter(inView)) {
+            const text = cutText(cut), place = { x: x(cut.time), y: 50, height: bottom - 50 };
+            shape(chart, "rect", { ...place, width: x(cut.end) - place.x, class: "shade" });
+            bar(cut, "partition", 50, 22, `Partition: ${text}, ${during(cut)}`,
+              [text, text.replace(/ |cut/g, "")]);
+          }
+          drawFaults(0, 50);
+          let y = 86;
+          lanes.forEach((lane, i) => {
+            if (!lane.length) return;
+            name(`replica ${i + 1}`, y + 17);
+            for (const state of lane.filter(inView)) {
+              const text = stateText(state);
+              bar(state, state.name, y, 26, `Replica ${i + 1}: ${text}, ${during(state)}`,
+                state.term ? [text, `term ${state.term}`, `${state.term}`] : [text]);
+            }
+            drawFaults(i + 1, y);
+            y += 38;
+          });
+          clients.forEach((client, row) => name(`client ${client}`, y + 20 * row + 13));
+          for (const op of operations.filter(inView)) {
+            bar(op, `operation ${kindOf(op)}`, y + 20 * clients.indexOf(op.client) + 2, 14,
+              operationText(op), [`at replica ${op.replica}`, `at ${op.replica}`]);
+          }
+          if (!run.violation || !inView({ time: brokenAt })) return;
+          const at = x(brokenAt), place = { x: Math.max(170, at - 5), y: 13 };
+          shape(chart, "line", { x1: at, x2: at, y1: 4, y2: bottom, class: "broke" });
+          shape(chart, "text", { ...place, class: "broke", "text-anchor": "end" },
+            culprit ? `violation: operation ${culprit.id}` : "violation");
+        }
+        """#
+
+    /// The heading, the tables, and moving about.
+    static let controls: String = #"""
+        function element(tag, properties, ...children) {
+          const node = Object.assign(document.createElement(tag), properties);
+          node.append(...children);
+          return node;
+        }
+        const button = (text, onclick) => element("button", { onclick }, text);
+        const link = op => button(op.id, () => {
+          choose(op, operationText(op));
+          const margin = Math.max(1e5, op.end - op.time);
+          show(op.time - margin, op.end + margin);
+          chart.scrollIntoView({ block: "nearest" });
+        });
+
+        function fill(noun, items, heads, cells) {
+          const row = (tag, cells) => element("tr", {}, ...cells.map(c => element(tag, {}, c)));
+          const all = items.filter(inView), listed = all.slice(0, 300);
+          $(`#${noun}s h2`).textContent = `${count(all.length, noun)} in view`
+            + (listed.length < all.length ? `; zoom in for those after the first 300` : "");
+          $(`#${noun}s table`).replaceChildren(row("th", ["time", ...heads]),
+            ...listed.map(item => row("td", [seconds(item.time), ...cells(item)])));
+        }
+
+        function show(from, to, name) {
+          const length = Math.max(1000, Math.min(run.end, to - from));
+          const time = Math.max(0, Math.min(from, run.end - length));
+          view = { time, end: time + length };
+          for (const node of $("#views").children) node.ariaPressed = node.textContent === name;
+          drawChart();
+          fill("event", events, ["event"], event => [event.text]);
+          fill("operation", operations, ["id", "client", "replica", "request", "response"],
+            op => [link(op), op.client, op.replica, requestText(op.request), answerText(op)]);
+        }
+
+        function choose(item, text) {
+          const [heading, ...lines] = text.split("\n");
+          chosen = item;
+          $("#details").hidden = false;
+          $("#details h2").textContent = heading;
+          $("#details pre").textContent = lines.join("\n");
+          drawChart();
+        }
+
+        chart.onpointerdown = down => {
+          const timeAt = event => view.time + (view.end - view.time)
+            * (event.clientX - chart.getBoundingClientRect().x - left) / (width - left);
+          const range = event => [timeAt(down), timeAt(event)].sort((a, b) => a - b);
+          const brush = shape(chart, "rect", { class: "brush", height: "100%" });
+          window.onpointermove = event => {
+            const [from, to] = range(event).map(x);
+            brush.setAttribute("x", from);
+            brush.setAttribute("width", to - from);
+          };
+          window.onpointerup = window.onpointercancel = event => {
+            window.onpointermove = window.onpointerup = window.onpointercancel = null;
+            brush.remove();
+            const isDrag = event.type === "pointerup" && Math.abs(event.clientX - down.clientX) > 5;
+            if (isDrag) show(...range(event));
+          };
+        };
+        window.onresize = drawChart;
+
+        function explain({ kind, message }) {
+          const heading = kind === "crash" ? "Crash"
+            : `${kind[0].toUpperCase()}${kind.slice(1)} violation`;
+          Object.assign($("#verdict"), { textContent: heading, className: "broken" });
+          $("#violation").hidden = false;
+          $("#violation h2").textContent = `${heading} at ${seconds(brokenAt)}`;
+          const [reason, placed] = message.split(/ After \[|\] the revision is /);
+          if (!culprit || placed === undefined) return $("#violation p").append(message);
+          const before = [...placed.matchAll(/(?:^|; )(\d+):/g)].map(match => operations[match[1]]);
+          $("#violation p").append(`${reason}\nThe longest valid order ends with `,
+            ...before.flatMap(op => [link(op), " "]),
+            `at revision ${message.match(/the revision is (\d+)/)[1]}. Operation `, link(culprit),
+            ` (${requestText(culprit.request)}) answered “${answerText(culprit)}”,`
+              + " and has no place in it.",
+            element("details", {}, element("summary", {}, "The checker's message"), message));
+        }
+
+        document.title = $("h1").textContent = `raft-fuzz, seed ${run.seed}`;
+        $("#command").textContent = run.command;
+        $("#settings").textContent = run.settings;
+        $("#verdict").textContent = run.undecided ? "No violation; history undecided" : "Passed";
+        const terms = lanes.flat().filter(state => state.name === "leader").map(led => led.term);
+        $("#totals").textContent = [
+          count(faults.length, "fault"), count(new Set(terms).size, "election"),
+          count(operations.length, "operation"), count(run.steps, "step"),
+          `${seconds(run.end, 1)} simulated`].join(" · ");
+        const present = new Set([...lanes.flat().map(state => state.name),
+          ...operations.map(kindOf), cuts.length && "partition"]);
+        $("#legend").append(...["leader", "follower", "pre-candidate", "candidate", "learner",
+          "joining", "paused", "down", "partition", "write", "read", "refused", "unknown"]
+          .filter(kind => present.has(kind)).map(kind => element("span", {},
+            element("i", { className: kind }), kind.replace("unknown", "outcome unknown"))),
+          element("span", {}, "▼ fault"));
+
+        const healed = phases.find(phase => phase.name === "healed")?.time ?? run.end;
+        const views = [["Faults", 0, healed * 1.1], ["Whole run", 0, run.end]];
+        if (run.violation) {
+          explain(run.violation);
+          // Progress is missed long after it has stopped.
+          const stop = run.violation.kind === "liveness" && phases.at(-1).time;
+          views.unshift(stop ? ["Violation", stop - 3e6, stop + 9e6]
+            : ["Violation", brokenAt - 2e6, brokenAt + 5e5]);
+        }
+        $("#views").append(
+          ...views.map(([name, from, to]) => button(name, () => show(from, to, name))));
+        const moves =
+          [["Zoom in", .25, .75], ["Zoom out", -.5, 1.5], ["Earlier", -.5, .5], ["Later", .5, 1.5]];
+        $("#moves").append(...moves.map(([name, ...ends]) => button(name,
+          () => show(...ends.map(share => view.time + share * (view.end - view.time))))));
+        $("#views button").click();
+        if (culprit) choose(culprit, operationText(culprit));
+        """#
+}

@@ -1,0 +1,71 @@
+import ArgumentParser
+import Basics
+import Glibc
+import ReplicaCore
+import Simulator
+
+/// The files of `--report` and `--history`. They are opened before the campaign, so that a bad path
+/// costs no run, and keep their old contents until there are new ones.
+struct SeedFiles {
+    private struct Output {
+        let path: String
+        let descriptor: Int32
+        var status: stat = stat()
+
+        init(_ path: String) throws {
+            self.path = path
+            descriptor = unsafe open(path, O_WRONLY | O_CREAT | O_CLOEXEC, 0o666)
+            guard descriptor >= 0, unsafe fstat(descriptor, &status) == 0 else {
+                throw ValidationError("cannot \(FileSystem.failure("write", path))")
+            }
+        }
+
+        func write(_ bytes: Bytes) throws(ReplicaFailure) {
+            guard status.st_mode & S_IFMT != S_IFREG || ftruncate(descriptor, 0) == 0 else {
+                throw FileSystem.failure("write", path)
+            }
+            try FileSystem.write(bytes, to: descriptor, path)
+        }
+    }
+
+    private let report: Output?
+    private let history: Output?
+
+    init(report: String?, history: String?) throws {
+        self.report = try report.map(Output.init)
+        self.history = try history.map(Output.init)
+        if let one = self.report?.status, let other = self.history?.status,
+            (one.st_dev, one.st_ino) == (other.st_dev, other.st_ino)
+        {
+            throw ValidationError("--report and --history name the same file")
+        }
+    }
+
+    /// Runs the seed again in this process. One that crashes is stopped just before it does.
+    func write(seed: UInt64, _ settings: Worker.Settings, crashes: Bool) throws(ReplicaFailure) {
+        guard report != nil || history != nil else { return }
+        var options: Simulation.Options = settings.options(seed: seed)
+        defer { ScratchDirectory.remove(options.scratchDirectory) }
+        if crashes { options.crashStep = try lastTracedStep(seed, settings) }
+        let recording = Recording(options)
+        if let report {
+            try report.write(recording.page(command: settings.command(seed: seed)))
+            print("wrote the report of seed \(seed) to \(report.path)")
+        }
+        if let history {
+            try history.write(recording.history)
+            print("wrote the history of seed \(seed) to \(history.path)")
+        }
+    }
+
+    /// Returns nil if the seed does not crash again, as when its worker had been killed.
+    private func lastTracedStep(
+        _ seed: UInt64, _ settings: Worker.Settings
+    ) throws(ReplicaFailure) -> Int? {
+        let arguments: [String] = settings.arguments + ["--trace"]
+        guard let worker = WorkerProcess(first: seed, count: 1, arguments: arguments, echoes: false)
+        else { throw FileSystem.failure("start", "a worker process") }
+        while worker.read() {}
+        return worker.wait() == ExitCode.crash.rawValue ? worker.lastStep : nil
+    }
+}
