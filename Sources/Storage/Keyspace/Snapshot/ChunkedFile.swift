@@ -31,16 +31,21 @@ public struct ChunkedFile: Sendable {
     /// Tag, length, entries and hash, and the checksum over them.
     static let trailerBytes = 29
 
+    /// Called after each frame with the path of the temporary file, which can be read so far.
+    public typealias Progress = (String) -> Void
+
     /// Writes frames to a temporary file beside `path`, syncs it and moves it into place.
     ///
     /// - Parameter room: is asked for each frame. The file is given up when it refuses.
     public static func save(
-        _ path: String, room: DiskClaim? = nil, _ next: () throws(KeyspaceError) -> Bytes?
+        _ path: String, room: DiskClaim? = nil, written: Progress = { _ in },
+        _ next: () throws(KeyspaceError) -> Bytes?
     ) throws(KeyspaceError) {
         try Files.write(to: path) { file throws(KeyspaceError) in
             while let frame = try next() {
                 try room?.take(forKeyspace: frame.count)
                 try file.write(frame)
+                written(file.path)
             }
             room?.settle()
         }

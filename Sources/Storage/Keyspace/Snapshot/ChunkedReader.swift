@@ -13,6 +13,7 @@ public final class ChunkedReader {
     public let headerChecksum: UInt32
     private var hash = SnapshotHash()
     private var chunks: UInt32 = 0
+    private var isSkimming: Bool = false
     /// Entries of the chunks so far; whoever decodes them counts them.
     public var entries: UInt64 = 0
     /// Of everything before the trailer, once `next` has answered nil.
@@ -79,6 +80,13 @@ public final class ChunkedReader {
         }
     }
 
+    /// Checks the checksums and the order of all chunks and the file's length, without
+    /// decompressing or hashing. In place of `next`.
+    func skim() throws(KeyspaceError) {
+        isSkimming = true
+        while try next() != nil {}
+    }
+
     private func readChunk(_ tag: Bytes, _ start: UInt64) throws(KeyspaceError) -> Bytes {
         let lengths = try file.read(ChunkedFile.chunkHeadBytes - 1, "chunk's head")
         let numbers = lengths[...].littleEndianWords
@@ -95,6 +103,10 @@ public final class ChunkedReader {
         }
         guard numbers[0] == chunks else {
             throw damaged(start, "chunk \(numbers[0]) where chunk \(chunks) belongs")
+        }
+        if isSkimming {
+            chunks += 1
+            return []
         }
         for part in [tag, lengths, packed, checksum] { hash.add(part) }
         guard let content = ChunkCompression.decompress(packed, count: Int(numbers[1])) else {
@@ -117,7 +129,8 @@ public final class ChunkedReader {
             let length: UInt64 = try reader.readLittleEndian("length")
             let count: UInt64 = try reader.readLittleEndian("entries")
             let wanted: UInt64 = try reader.readLittleEndian("hash")
-            guard length == file.offset, count == entries, wanted == hash.value else {
+            guard length == file.offset, isSkimming || count == entries && wanted == hash.value
+            else {
                 throw reader.failure("trailer", "chunks are missing or out of place")
             }
         } catch {

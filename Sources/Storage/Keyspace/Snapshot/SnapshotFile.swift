@@ -10,9 +10,10 @@ public enum SnapshotFile {
     /// - Parameter room: is asked before each write.
     @discardableResult
     public static func save(
-        _ stream: SnapshotStream, to path: String, room: DiskClaim? = nil
+        _ stream: SnapshotStream, to path: String, room: DiskClaim? = nil,
+        written: ChunkedFile.Progress = { _ in }
     ) throws(KeyspaceError) -> SnapshotHeader {
-        try ChunkedFile.save(path, room: room) { () throws(KeyspaceError) in
+        try ChunkedFile.save(path, room: room, written: written) { () throws(KeyspaceError) in
             try stream.next()
         }
         return stream.header
@@ -46,6 +47,13 @@ public enum SnapshotFile {
     public static func verify(_ path: String) throws(KeyspaceError) -> SnapshotHeader {
         let reader = try SnapshotReader(path)
         while try reader.next() != nil {}
+        return reader.header
+    }
+
+    /// Finds what a disk does to a file, at the speed of reading it: `verify` without unpacking.
+    public static func verifyChecksums(_ path: String) throws(KeyspaceError) -> SnapshotHeader {
+        let reader = try SnapshotReader(path)
+        try reader.chunks.skim()
         return reader.header
     }
 

@@ -1,5 +1,4 @@
 import Basics
-import Glibc
 import Keyspace
 import NIOCore
 import NIOPosix
@@ -8,8 +7,6 @@ import ReplicaCore
 /// Streams a snapshot file to a peer, from where the peer's own ends; blocks its thread until the
 /// peer has made a keyspace of it.
 final class SnapshotSender: Sendable {
-    private static let chunkBytes = 256 << 10
-
     private let transport: PeerTransport
     private let member: ReplicaMember
     private let hello: PeerHello
@@ -60,35 +57,18 @@ final class SnapshotSender: Sendable {
         }
         defer { channel.close(promise: nil) }
         let point = try welcome.futureResult.wait()
-        let path = try SnapshotSource.choose(
-            keyspace, in: transport.directory, clusterID: transport.clusterID, resuming: point,
-            oldest: oldest)
-        let descriptor = unsafe open(path, O_RDONLY | O_CLOEXEC)
-        guard descriptor >= 0 else { throw FileSystem.failure("cannot open", path) }
-        defer { close(descriptor) }
-        let bytes = UInt64(max(0, lseek(descriptor, 0, SEEK_END)))
-        let begin = try SnapshotSource.begin(path, bytes: bytes, resuming: point)
-        var offset = begin.offset
-        try write(.snapshotBegin, begin.encoded(), channel)
-        while offset < bytes {
-            let chunk = try read(descriptor, path, at: offset)
-            try write(.snapshotChunk, chunk, channel)
-            offset += UInt64(chunk.count)
+        let feed = SnapshotFeed { [transport, oldest] written throws(ReplicaFailure) in
+            try SnapshotSource.choose(
+                keyspace, in: transport.directory, clusterID: transport.clusterID, resuming: point,
+                oldest: oldest, written: written)
         }
+        defer { feed.end() }
+        try write(.snapshotBegin, feed.begin(resuming: point).encoded(), channel)
+        while let chunk = try feed.next() { try write(.snapshotChunk, chunk, channel) }
         var writer = ByteWriter()
         writer.writeLittleEndian(term)
         try write(.snapshotEnd, writer.bytes, channel)
         try done.futureResult.wait()
-    }
-
-    private func read(_ descriptor: Int32, _ path: String, at offset: UInt64) throws -> Bytes {
-        var count = 0
-        let chunk = unsafe Bytes(unsafeUninitializedCapacity: Self.chunkBytes) { room, filled in
-            unsafe count = pread(descriptor, room.baseAddress, room.count, off_t(offset))
-            filled = max(0, count)
-        }
-        guard count > 0 else { throw FileSystem.failure("cannot read", path) }
-        return chunk
     }
 
     /// One chunk at a time: the peer's disk sets the pace.

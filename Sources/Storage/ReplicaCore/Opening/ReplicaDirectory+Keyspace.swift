@@ -10,7 +10,7 @@ extension ReplicaDirectory {
     /// Writes one of the replica's own snapshot files, unless that would take the disk's last
     /// bytes.
     public func saveSnapshot(
-        of keyspace: Keyspace, clusterID: UInt64
+        of keyspace: Keyspace, clusterID: UInt64, written: ChunkedFile.Progress = { _ in }
     ) throws(KeyspaceError) -> SnapshotHeader {
         let room: DiskClaim
         do throws(DiskShortage) { room = try DiskClaim(.logSnapshot, replica: path) } catch {
@@ -18,7 +18,8 @@ extension ReplicaDirectory {
         }
         defer { room.release() }
         let stream = try keyspace.snapshot(clusterID: clusterID)
-        return try SnapshotFile.save(stream, to: snapshot(index: stream.header.index), room: room)
+        return try SnapshotFile.save(
+            stream, to: snapshot(index: stream.header.index), room: room, written: written)
     }
 
     /// Makes a keyspace of a snapshot file beside the one in use: takes its time, on a thread of

@@ -15,6 +15,11 @@ public struct SnapshotResumePoint: Sendable, Hashable {
         self.offset = offset
     }
 
+    /// Where a sender starts in a file of so many bytes, for a receiver at this point.
+    public func continued(in file: SnapshotFile.Identity, bytes: UInt64) -> SnapshotResumePoint {
+        SnapshotResumePoint(identity: file, offset: file == identity ? min(offset, bytes) : 0)
+    }
+
     public func encoded() -> Bytes {
         var writer = ByteWriter(reserving: 20)
         writer.writeLittleEndian(identity.index)

@@ -10,7 +10,8 @@ public enum SnapshotSource {
     /// - Parameter oldest: the log has what comes behind this entry.
     public static func choose(
         _ keyspace: Keyspace, in directory: ReplicaDirectory, clusterID: UInt64,
-        resuming point: SnapshotResumePoint, oldest: UInt64
+        resuming point: SnapshotResumePoint, oldest: UInt64,
+        written: ChunkedFile.Progress = { _ in }
     ) throws(ReplicaFailure) -> String {
         let index = point.identity.index
         if index > 0, index >= oldest, try directory.snapshotIndexes().contains(index) {
@@ -18,7 +19,8 @@ public enum SnapshotSource {
         }
         try checkSpace(for: keyspace, in: directory)
         do throws(KeyspaceError) {
-            let header = try directory.saveSnapshot(of: keyspace, clusterID: clusterID)
+            let header = try directory.saveSnapshot(
+                of: keyspace, clusterID: clusterID, written: written)
             return directory.snapshot(index: header.index)
         } catch {
             throw ReplicaFailure(error)
@@ -42,9 +44,7 @@ public enum SnapshotSource {
     ) throws(ReplicaFailure) -> SnapshotResumePoint {
         do throws(KeyspaceError) {
             let identity = try SnapshotFile.identity(path)
-            return SnapshotResumePoint(
-                identity: identity,
-                offset: identity == point.identity ? min(point.offset, bytes) : 0)
+            return point.continued(in: identity, bytes: bytes)
         } catch {
             throw ReplicaFailure(error)
         }
