@@ -200,6 +200,9 @@ class BadFilesTests(unittest.TestCase):
             return lambda r, _: [put_number(data(r), page * 4096 + place, value)
                                  for page in (0, 1) for place, value in change]
 
+        def after_a_power_cut(spoil):
+            return lambda r, f: [spoil(r, f), write(r + "/keyspace/boot", "running other\n")]
+
         def in_newest(place, value):
             return lambda r, _: put_number(data(r), newest_meta(data(r)) * 4096 + place, value)
 
@@ -226,13 +229,16 @@ class BadFilesTests(unittest.TestCase):
             ("of another page size", both((40, 8192)), None, "at byte", aside),
             ("of a page size that is none", both((40, 77)), None, "pages of 77 bytes", aside),
             ("not LMDB's", lambda r, _: shutil.copy("/etc/passwd", data(r)), None, aside),
-            # Only who reads the value finds out; the next start builds all of it anew.
-            ("a value", lambda r, _: flip_all(data(r), b"value-7-"), 1,
-             "/replica-1/keyspace/data.mdb: table records, revision 9.0"),
+            ("a value", lambda r, _: flip_all(data(r), b"value-7-"), None,
+             "/replica-1/keyspace/data.mdb at byte", "table records, revision 9.0", aside),
             ("no file", lambda r, _: os.remove(data(r)), None),
             ("another cluster's", of_another, 71, "/keyspace", "belongs to cluster"),
             ("another application's", of_another_application, 71, "/keyspace/data.mdb",
              "not a keyspace of Martlet"),
+            ("another cluster's, after a power cut", after_a_power_cut(of_another), 71,
+             "belongs to cluster"),
+            ("another application's, after a power cut", after_a_power_cut(of_another_application),
+             71, "not a keyspace of Martlet"),
         ])
 
     def test_marks(self):

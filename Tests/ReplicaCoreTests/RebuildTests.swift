@@ -159,14 +159,15 @@ import WriteAheadLog
         let (log, none) = (directory.log, scratch.path + "/none")
         var settings = settings
         settings.makeLogFiles = { _ in
-            let isFirst = uses.withLock { uses in
+            // The look whether the log suffices, and the replay.
+            let isEarly = uses.withLock { uses in
                 uses += 1
-                return uses == 1
+                return uses <= 2
             }
-            return DirectoryLogFiles(path: isFirst ? log : none)
+            return DirectoryLogFiles(path: isEarly ? log : none)
         }
         #expect(throws: ReplicaFailure.self) { try ReplicaOpening(settings).open() }
-        #expect(uses.withLock { $0 } == 2)
+        #expect(uses.withLock { $0 } == 3)
         #expect(try BootMark.verdict(directory: directory.keyspace) == .unsynced)
         #expect(try self.open() == 6)
     }

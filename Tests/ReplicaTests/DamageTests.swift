@@ -229,7 +229,7 @@ import Testing
         try await cluster.end()
     }
 
-    /// Makes the state record say another hash than that of its content.
+    /// Makes the state record say another hash than that of its changes.
     private static func alterHash(_ directory: String) throws {
         let environment = try Environment(path: directory)
         let transaction = try environment.beginWrite()
@@ -237,7 +237,7 @@ import Testing
         let name = Bytes("state".utf8)
         try unsafe name.withUnsafeBytes { name in
             var state = unsafe Bytes(try #require(transaction.view.get(name, in: table)))
-            state[68] ^= 1
+            state[76] ^= 1
             let checksum = CRC32C.checksum(state[4...])
             for index in 0..<4 {
                 state[index] = UInt8(truncatingIfNeeded: checksum >> UInt32(8 * index))

@@ -116,6 +116,7 @@ public struct Recovery: Sendable {
         guard try BootMark.isTrusted(directory: place) else {
             return "was open when the machine stopped"
         }
+        guard try KeyspaceAudit.run(directory: place) != .empty else { return "is empty" }
         let inspector = try KeyspaceInspector(directory: place)
         let header = try SnapshotFile.save(
             inspector.snapshot(clusterID: log.clusterID), to: path)

@@ -2,20 +2,23 @@ import Basics
 import Glibc
 import Host
 
-/// Whether the keyspace file of a directory can be trusted after the last stop.
+/// Whether the last stop gives a reason to doubt the keyspace file of a directory. That the file
+/// is whole, only `KeyspaceAudit` can tell.
 ///
 /// LMDB runs without syncs: its file survives a killed process, but not a crash of the
 /// operating system. The mark holds the boot id under which the file was opened, and whether it
 /// was synced and closed since. docs/internals/formats/keyspace.md has its bytes.
 public enum BootMark {
     public static let fileName = "boot"
-    private static let running = "running"
-    private static let clean = "clean"
-    private static let damaged = "damaged"
+
+    /// What the mark begins with.
+    public enum Word: String, Sendable {
+        case running, clean, damaged
+    }
 
     /// What the mark says of the file.
     public enum Verdict: Sendable, Hashable {
-        /// It is as it was left, or there is none.
+        /// Nothing is known against it, or there is none.
         case trusted
         /// The operating system may have crashed with parts of it unwritten.
         case unsynced
@@ -47,30 +50,38 @@ public enum BootMark {
         guard crashes < CrashCount.crashesMax else {
             return .damaged("the process crashed \(crashes) times with the file open")
         }
-        guard let mark = try Files.readIfPresent(directory + "/" + fileName) else {
-            return .unsynced
+        guard let mark = try read(directory) else { return .unsynced }
+        switch mark.word {
+        case .clean: return .trusted
+        case .damaged: return .damaged(mark.reason)
+        case .running: return try mark.bootID == currentBootID() ? .trusted : .unsynced
         }
-        let lines = String(decoding: mark, as: UTF8.self).split(separator: "\n", maxSplits: 1)
+    }
+
+    /// Nil if the mark is missing or makes no sense.
+    public static func word(directory: String) throws(KeyspaceError) -> Word? {
+        try read(directory)?.word
+    }
+
+    private static func read(
+        _ directory: String
+    ) throws(KeyspaceError) -> (word: Word, bootID: String, reason: String)? {
+        guard let mark = try Files.readIfPresent(directory + "/" + fileName) else { return nil }
+        let lines = String(decoding: mark, as: UTF8.self).split(separator: "\n")
         let words = lines.first?.split(separator: " ") ?? []
-        guard words.count == 2 else { return .unsynced }
-        if words[0] == clean { return .trusted }
-        if words[0] == damaged {
-            let reason = lines.count > 1 ? lines[1].prefix { $0 != "\n" } : "for no known reason"
-            return .damaged(String(reason))
-        }
-        let bootID = try currentBootID()
-        return words[0] == running && words[1] == bootID ? .trusted : .unsynced
+        guard words.count == 2, let word = Word(rawValue: String(words[0])) else { return nil }
+        return (word, String(words[1]), String(lines.dropFirst().first ?? "for no known reason"))
     }
 
     /// Before `Keyspace.open`: from now on the file is not synced.
     public static func markRunning(directory: String) throws(KeyspaceError) {
-        try write(running, directory)
+        try write(.running, directory)
     }
 
     /// After `Keyspace.sync` and the last apply.
     public static func markClean(directory: String) throws(KeyspaceError) {
         try Files.unlinkIfPresent(directory + "/" + CrashCount.fileName)
-        try write(clean, directory)
+        try write(.clean, directory)
     }
 
     /// The file has to be rebuilt at the next start. The reason is one line.
@@ -78,7 +89,7 @@ public enum BootMark {
         directory: String, _ reason: String
     ) throws(KeyspaceError) {
         let line = reason.split(separator: "\n").joined(separator: " ")
-        try write(damaged, directory, then: line + "\n")
+        try write(.damaged, directory, then: line + "\n")
     }
 
     /// Removes the keyspace file and the mark; the directory is then as new.
@@ -91,9 +102,9 @@ public enum BootMark {
     }
 
     private static func write(
-        _ word: String, _ directory: String, then rest: String = ""
+        _ word: Word, _ directory: String, then rest: String = ""
     ) throws(KeyspaceError) {
-        let text = "\(word) \(try currentBootID())\n\(rest)"
+        let text = "\(word.rawValue) \(try currentBootID())\n\(rest)"
         try Files.save(directory + "/" + fileName, Bytes(text.utf8))
     }
 }

@@ -20,16 +20,19 @@ extension Keyspace {
         guard Files.exists(path) else { return }
         let file = try lmdb { () throws(LMDBError) in try PageFile(path) }
         guard file.fileBytes > 0 else { return }
-        if let damage = file.damageAtOpening() {
-            throw KeyspaceError(.corrupt, "\(path) at byte \(damage.offset): \(damage.reason)")
-        }
+        if let damage = file.damageAtOpening() { throw KeyspaceError(damage, in: file) }
         guard let newest = file.metas().metas.first, newest.main.entries > 0 else { return }
         let names = file.tables(newest, { _ in }).map(\.name)
-        if !names.contains(where: { TableName(rawValue: $0) != nil }) {
-            throw KeyspaceError(
-                .foreignFormat,
-                "\(path) is not a keyspace of Martlet, but something else's LMDB file")
+        if names.contains(where: { TableName(rawValue: $0) != nil }) { return }
+        // In a torn keyspace, any page may stand where the list of tables should be.
+        let count = Int(clamping: newest.main.entries)
+        if Tables.names.count...Tables.names.count + 1 ~= count, names.count != count,
+            (try? PageAudit(file, newest))?.unclaimedPages != 0
+        {
+            throw KeyspaceError(.corrupt, "\(path): the page that lists its tables is lost")
         }
+        throw KeyspaceError(
+            .foreignFormat, "\(path) is not a keyspace of Martlet, but something else's LMDB file")
     }
 
     static func openToRead(_ directory: String) throws(LMDBError) -> Environment {
@@ -86,6 +89,7 @@ extension Keyspace {
                 throw KeyspaceError(.corrupt, "keyspace without its state record")
             }
         }
+        applier.seal.base = 0
         try applier.storeState()
         return applier.stored
     }

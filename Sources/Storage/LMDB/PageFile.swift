@@ -9,7 +9,7 @@ import Glibc
 /// (8), padding (2), flags (2), and lower and upper bound of its free space (2 each) or, of an
 /// overflow page, a count (4); two-byte offsets of its nodes follow. One thread at a time.
 public final class PageFile {
-    public struct Damage: Sendable, Hashable {
+    public struct Damage: Error, Sendable, Hashable {
         /// Byte of the file.
         public var offset: UInt64
         public var page: UInt64
@@ -33,16 +33,18 @@ public final class PageFile {
         public var entries: UInt64
         var depth: UInt16
         var root: UInt64
+        var pages: UInt64
 
         init(_ bytes: ArraySlice<UInt8>) {
             depth = UInt16(truncatingIfNeeded: bytes.number(6, 2))
+            pages = bytes.number(8, 8) &+ bytes.number(16, 8) &+ bytes.number(24, 8)
             entries = bytes.number(32, 8)
             root = bytes.number(40, 8)
         }
     }
 
     public let path: String
-    private let descriptor: Int32
+    let descriptor: Int32
     public private(set) var pageBytes = 4096
     public let fileBytes: UInt64
     var cache: [UInt64: Bytes] = [:]

@@ -146,7 +146,7 @@ extension Simulation {
         end(replica)
         replica.files.crash(&random)
         let mark = replica.directory.keyspace + "/" + BootMark.fileName
-        guard FileSystem.exists(mark) else { return }
+        guard FileSystem.exists(mark), !tearKeyspace(replica) else { return }
         do {
             try FileSystem.replace(mark, Array("running an-earlier-boot\n".utf8))
         } catch {

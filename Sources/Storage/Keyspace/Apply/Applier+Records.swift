@@ -150,7 +150,7 @@ extension Applier {
     ) throws(KeyspaceError) -> UnsafeMutableRawBufferPointer {
         unsafe try withRaw(of: key) { raw throws(KeyspaceError) in
             do throws(LMDBError) {
-                return unsafe try changes.append(raw, count: count, in: tables.records)
+                return unsafe try append(raw, count: count, in: tables.records)
             } catch { throw KeyspaceError(error) }
         }
     }

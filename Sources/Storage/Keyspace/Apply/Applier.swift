@@ -4,9 +4,10 @@ import LMDB
 /// Applies commands within one write transaction. What it says took effect only counts once the
 /// transaction has committed.
 @safe struct Applier {
-    let changes: TransactionChanges
+    private let changes: TransactionChanges
     let tables: Tables
     var stored: StoredState
+    let seal: Seal.Change
     /// What watchers get after the commit.
     var groups: [EventGroup] = []
     /// Whether a watcher wants previous values; then events carry them from the start.
@@ -19,8 +20,9 @@ import LMDB
 
     @unsafe init(
         _ changes: TransactionChanges, _ tables: Tables, _ stored: StoredState,
-        loadsPrevious: Bool, auth: AuthSnapshot = .initial
+        loadsPrevious: Bool, auth: AuthSnapshot = .initial, seal: Seal.Change = Seal.Change()
     ) {
+        self.seal = seal
         unsafe self.changes = changes
         self.tables = tables
         self.stored = stored
@@ -63,7 +65,7 @@ import LMDB
         }
     }
 
-    /// Writes the state record; the last change of every transaction.
+    /// Writes the state record and the seal; the last change of every transaction.
     func storeState() throws(KeyspaceError) {
         var stored = stored
         if Mutant.isOn(.appliedIndexApart), stored.state.appliedIndex > 0 {
@@ -72,12 +74,32 @@ import LMDB
         if Mutant.isOn(.revisionFalls), stored.compactDone == stored.state.revision {
             stored.state.revision -= 1
         }
-        try put(Bytes(StoredState.name.utf8), stored.encode(), in: tables.meta)
+        let state: Bytes = stored.encode()
+        try put(StoredState.key, state, in: tables.meta)
+        try storeSeal(state: state)
     }
 
-    func putBlob(_ name: String, _ blob: Bytes) throws(KeyspaceError) {
+    /// Nil removes the blob.
+    func putBlob(_ name: String, _ blob: Bytes?) throws(KeyspaceError) {
         let key = MetaName.key(name)
-        try put(key, MetaName.seal(blob, under: key), in: tables.meta)
+        if let old: Bytes = try view.get(key, in: tables.meta) {
+            seal.difference &-= Seal.term(ofBlob: old)
+        }
+        guard let blob else {
+            try delete(key, in: tables.meta)
+            return
+        }
+        let value: Bytes = MetaName.seal(blob, under: key)
+        try put(key, value, in: tables.meta)
+        seal.difference &+= Seal.term(ofBlob: value)
+    }
+
+    /// Makes room for a value under a key above all others, which the caller fills.
+    func append(
+        _ key: UnsafeRawBufferPointer, count: Int, in database: Database
+    ) throws(LMDBError) -> UnsafeMutableRawBufferPointer {
+        seal.difference &+= unsafe sealTerm(of: key, in: database)
+        return unsafe try changes.append(key, count: count, in: database)
     }
 
     func put(_ key: Bytes, _ value: Bytes, in database: Database) throws(KeyspaceError) {
@@ -88,9 +110,11 @@ import LMDB
         }
     }
 
+    /// In a table that counts for the seal by its keys, the key must be new.
     func put(
         _ key: UnsafeRawBufferPointer, _ value: UnsafeRawBufferPointer, in database: Database
     ) throws(KeyspaceError) {
+        seal.difference &+= unsafe sealTerm(of: key, in: database)
         do throws(LMDBError) { unsafe try changes.put(key, value, in: database) } catch {
             throw KeyspaceError(error)
         }
@@ -100,9 +124,14 @@ import LMDB
     func delete(
         _ key: UnsafeRawBufferPointer, in database: Database
     ) throws(KeyspaceError) -> Bool {
-        do throws(LMDBError) { return unsafe try changes.delete(key, in: database) } catch {
+        let term: UInt64 = unsafe sealTerm(of: key, in: database)
+        do throws(LMDBError) {
+            guard unsafe try changes.delete(key, in: database) else { return false }
+        } catch {
             throw KeyspaceError(error)
         }
+        seal.difference &-= term
+        return true
     }
 
     @discardableResult

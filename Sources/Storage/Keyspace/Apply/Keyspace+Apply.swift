@@ -54,11 +54,7 @@ extension Keyspace {
     /// Stores or, with nil, removes a named blob.
     public func setMeta(_ name: String, _ value: Bytes?) throws(KeyspaceError) {
         try change(loadsPrevious: false) { applier throws(KeyspaceError) in
-            if let value {
-                try applier.putBlob(name, value)
-            } else {
-                try applier.delete(MetaName.key(name), in: readers.tables.meta)
-            }
+            try applier.putBlob(name, value)
         }
     }
 

@@ -56,11 +56,8 @@ enum PackedChunk {
     static func unpack(
         _ value: UnsafeRawBufferPointer, under key: UnsafeRawBufferPointer
     ) -> Bytes? {
-        guard value.count > RecordHeader.checksumBytes else { return nil }
+        guard unsafe isIntact(value, under: key) else { return nil }
         let frame = unsafe UnsafeRawBufferPointer(rebasing: value[RecordHeader.checksumBytes...])
-        guard unsafe checksum(frame, under: key) == value.loadUnaligned(as: UInt32.self) else {
-            return nil
-        }
         let room: Int = RecordHeader.chunkBytesMax
         let chunk = unsafe Bytes(unsafeUninitializedCapacity: room) { buffer, count in
             let target: UnsafeMutablePointer<UInt8>? = buffer.baseAddress
@@ -76,6 +73,13 @@ enum PackedChunk {
 
     static func unpack(_ value: Bytes, under key: Bytes) -> Bytes? {
         unsafe withRaw(key) { key in unsafe withRaw(value) { unsafe unpack($0, under: key) } }
+    }
+
+    static func isIntact(_ value: UnsafeRawBufferPointer, under key: UnsafeRawBufferPointer) -> Bool
+    {
+        guard value.count > RecordHeader.checksumBytes else { return false }
+        let frame = unsafe UnsafeRawBufferPointer(rebasing: value[RecordHeader.checksumBytes...])
+        return unsafe checksum(frame, under: key) == value.loadUnaligned(as: UInt32.self)
     }
 
     /// Inverted, so that neither kind of chunk passes for the other on a page without a table.

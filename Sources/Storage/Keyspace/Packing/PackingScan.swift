@@ -82,7 +82,7 @@ struct PackingScan: Sendable {
             isWanted = rules.prefixes.contains { unsafe content.starts(with: $0) }
         }
         guard isWanted else { return Self.skippedBytes }
-        guard unsafe view.isIntact(entry.value, key) else { throw StateView.damaged(key) }
+        guard unsafe StateView.isIntact(entry.value, key) else { throw StateView.damaged(key) }
         if let packed: Bytes = unsafe PackedChunk.pack(entry.value, under: entry.key) {
             batch.chunks.append((unsafe Bytes(entry.key), packed))
         }
@@ -119,7 +119,7 @@ extension Applier {
             guard try delete(key, in: tables.records) else { continue }
             unsafe try withRaw(key) { raw throws(KeyspaceError) in
                 try lmdb { () throws(LMDBError) in
-                    unsafe try changes.append(raw, count: packed.count, in: table)
+                    unsafe try append(raw, count: packed.count, in: table)
                         .copyBytes(from: packed)
                 }
             }

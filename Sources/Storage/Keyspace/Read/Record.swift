@@ -23,7 +23,7 @@ extension StateView {
     func header(
         _ chunk: UnsafeRawBufferPointer, _ key: RecordKey
     ) throws(KeyspaceError) -> RecordHeader {
-        if unsafe chunk.count >= RecordHeader.bytes && isIntact(chunk, key) {
+        if unsafe chunk.count >= RecordHeader.bytes && Self.isIntact(chunk, key) {
             let header = unsafe chunk.loadUnaligned(as: RecordHeader.self)
             let content = min(header.contentBytes, RecordHeader.firstContentBytes)
             if chunk.count == RecordHeader.bytes + content,
@@ -35,7 +35,7 @@ extension StateView {
         throw Self.damaged(key)
     }
 
-    func isIntact(_ chunk: UnsafeRawBufferPointer, _ key: RecordKey) -> Bool {
+    static func isIntact(_ chunk: UnsafeRawBufferPointer, _ key: RecordKey) -> Bool {
         guard RecordHeader.checksumBytes...RecordHeader.chunkBytesMax ~= chunk.count else {
             return false
         }
@@ -197,7 +197,7 @@ extension StateView {
             let start = RecordHeader.checksumBytes
             let expected = min(total - offset, RecordHeader.laterContentBytes) + start
             let end: Int? = unsafe try withChunk(key) { chunk throws(KeyspaceError) in
-                guard chunk.count == expected, unsafe isIntact(chunk, key) else {
+                guard chunk.count == expected, unsafe Self.isIntact(chunk, key) else {
                     throw Self.damaged(key)
                 }
                 return unsafe Self.take(chunk, from: start, at: offset, range, &hash, visit)

@@ -22,7 +22,7 @@ extension StateView {
         }
         while let found = unsafe next {
             // The one behind the last too: it may be another's, or a damaged one.
-            unsafe try verify(found.key, found.value, in: .leaseKeys)
+            unsafe try Self.verify(found.key, found.value, in: .leaseKeys)
             guard unsafe LeaseEntry.id(of: found.key) == id else { break }
             let name = unsafe UnsafeRawBufferPointer(rebasing: found.key.dropFirst(8))
             keys.append(unsafe try key(ofName: name))

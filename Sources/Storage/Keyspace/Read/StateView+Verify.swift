@@ -10,12 +10,12 @@ extension StateView {
     ) throws(KeyspaceError) {
         let cursor = unsafe try cursor(tables.database(table))
         let (below, above) = unsafe try cursor.neighbours(of: key)
-        if let below = unsafe below { unsafe try verify(below.key, below.value, in: table) }
+        if let below = unsafe below { unsafe try Self.verify(below.key, below.value, in: table) }
         guard let above = unsafe above else { return }
         guard unsafe !above.key.elementsEqual(key) else {
             throw unsafe KeyspaceError(damaged: table, key, "a search does not find it")
         }
-        unsafe try verify(above.key, above.value, in: table)
+        unsafe try Self.verify(above.key, above.value, in: table)
     }
 
     func checkNeighbours(of key: Bytes, in table: TableName) throws(KeyspaceError) {
@@ -42,7 +42,7 @@ extension StateView {
     }
 
     /// The checks of an entry that need no other one.
-    func verify(
+    static func verify(
         _ key: UnsafeRawBufferPointer, _ value: UnsafeRawBufferPointer, in table: TableName
     ) throws(KeyspaceError) {
         switch table {
@@ -66,7 +66,7 @@ extension StateView {
         }
     }
 
-    private func verifyLeaseKey(
+    private static func verifyLeaseKey(
         _ key: UnsafeRawBufferPointer, _ value: UnsafeRawBufferPointer
     ) throws(KeyspaceError) {
         guard let id = unsafe LeaseEntry.id(of: key), key.count > 8 else {
@@ -78,7 +78,7 @@ extension StateView {
         }
     }
 
-    private func verifyMeta(
+    private static func verifyMeta(
         _ key: UnsafeRawBufferPointer, _ value: UnsafeRawBufferPointer
     ) throws(KeyspaceError) {
         let name = unsafe Bytes(key)

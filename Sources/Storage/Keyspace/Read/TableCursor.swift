@@ -1,5 +1,4 @@
 import Basics
-import Glibc
 import LMDB
 
 /// A cursor whose errors are the keyspace's, and whose searches end where they have to: LMDB
@@ -67,16 +66,6 @@ import LMDB
         }
         return unsafe (below, above)
     }
-}
-
-/// Whether a key sorts before another one as LMDB has it.
-func sortsBefore(_ left: UnsafeRawBufferPointer, _ right: UnsafeRawBufferPointer) -> Bool {
-    let isShorter = left.count < right.count
-    guard let leftBytes = left.baseAddress, let rightBytes = right.baseAddress else {
-        return isShorter
-    }
-    let order = unsafe memcmp(leftBytes, rightBytes, min(left.count, right.count))
-    return order == 0 ? isShorter : order < 0
 }
 
 extension KeyspaceError {

@@ -22,7 +22,7 @@ struct EntryCheck {
             throw unsafe KeyspaceError(damaged: table, key, "out of order")
         }
         unsafe previous = Bytes(key)
-        unsafe try view.verify(key, value, in: table)
+        unsafe try StateView.verify(key, value, in: table)
         switch table {
         case .records: unsafe try checkRecord(key)
         case .current: unsafe try checkCurrent(key, value)

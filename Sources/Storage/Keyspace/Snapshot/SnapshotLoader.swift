@@ -24,11 +24,13 @@ struct SnapshotLoader {
         let chunks = SnapshotReadAhead(reader)
         defer { chunks.close() }
         var stored = reader.stored
+        let seal = Seal.Change()
+        seal.base = 0
         // Packed on the way, or the file would first grow to several times its owner's.
         var scan = PackingScan(options.packing)
         while let entries = try chunks.next() {
             try room?.take(forKeyspace: entries.reduce(0) { $0 + $1.key.count + $1.value.count })
-            try change(environment, tables, stored) { applier throws(KeyspaceError) in
+            try change(environment, tables, stored, seal) { applier throws(KeyspaceError) in
                 for entry in entries { try loader.add(entry, applier) }
                 try applier.move(try scan.next(applier.view))
                 stored.hasPacked = applier.stored.hasPacked
@@ -39,7 +41,7 @@ struct SnapshotLoader {
         guard loader.open == nil, loader.contentHash == stored.contentHash else {
             throw KeyspaceError(.badSnapshot, "the records do not have the hash of the state")
         }
-        try change(environment, tables, stored) { applier throws(KeyspaceError) in
+        try change(environment, tables, stored, seal) { applier throws(KeyspaceError) in
             try loader.attachLeases(applier, reader.chunks.path)
             if !membership.isEmpty {
                 try applier.putBlob(Keyspace.membershipName, membership)
@@ -67,11 +69,12 @@ struct SnapshotLoader {
     }
 
     private static func change(
-        _ environment: Environment, _ tables: Tables, _ stored: StoredState,
+        _ environment: Environment, _ tables: Tables, _ stored: StoredState, _ seal: Seal.Change,
         _ body: (inout Applier) throws(KeyspaceError) -> Void
     ) throws(KeyspaceError) {
         let transaction = try lmdb { () throws(LMDBError) in try environment.beginWrite() }
-        var applier = unsafe Applier(transaction.changes, tables, stored, loadsPrevious: false)
+        var applier = unsafe Applier(
+            transaction.changes, tables, stored, loadsPrevious: false, seal: seal)
         try body(&applier)
         do throws(LMDBError) { try transaction.commit() } catch { throw KeyspaceError(error) }
     }
@@ -148,7 +151,7 @@ extension Applier {
     fileprivate func appendRaw(_ key: Bytes, _ value: Bytes) throws(KeyspaceError) {
         unsafe try withRaw(key) { key throws(KeyspaceError) in
             do throws(LMDBError) {
-                let room = unsafe try changes.append(key, count: value.count, in: tables.records)
+                let room = unsafe try append(key, count: value.count, in: tables.records)
                 unsafe room.copyBytes(from: value)
             } catch {
                 throw KeyspaceError(.badSnapshot, "records out of order: \(error)")

@@ -181,7 +181,7 @@ public final class SnapshotStream: @unchecked Sendable {
             }
             guard key.position.revision <= view.state.revision else { break }
             let value: Bytes = unsafe try found.withPlain { chunk throws(KeyspaceError) in
-                guard unsafe view.isIntact(chunk, key) else { throw StateView.damaged(key) }
+                guard unsafe StateView.isIntact(chunk, key) else { throw StateView.damaged(key) }
                 return unsafe Bytes(chunk)
             }
             if let part = unsafe writer.add(.records, Bytes(found.key), value) { return part }

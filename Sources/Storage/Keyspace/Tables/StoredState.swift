@@ -4,6 +4,7 @@ import Basics
 /// changes anything; docs/internals/formats/keyspace.md.
 struct StoredState: Sendable, Hashable {
     static let name = "state"
+    static let key: Bytes = Bytes(name.utf8)
     private static let rawName: StaticString = "state"
     static let bytes = 84
     static let formatVersion: UInt32 = 5

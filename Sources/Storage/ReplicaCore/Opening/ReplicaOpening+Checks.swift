@@ -9,9 +9,12 @@ extension ReplicaOpening {
         guard let found = try keyspace.meta(Keyspace.clusterName) else {
             return try keyspace.setMeta(Keyspace.clusterName, Bytes(own.utf8))
         }
-        let cluster = String(decoding: found, as: UTF8.self)
+        try checkCluster(String(decoding: found, as: UTF8.self))
+    }
+
+    func checkCluster(_ cluster: String) throws(ReplicaFailure) {
+        let own = ReplicaDirectory.digits(settings.clusterID)
         guard cluster != own else { return }
-        keyspace.stop()
         throw ReplicaFailure(
             .foreignDirectory,
             "\(directory.keyspace)/\(Keyspace.fileName) belongs to cluster \(cluster),"

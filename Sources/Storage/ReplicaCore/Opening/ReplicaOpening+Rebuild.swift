@@ -3,15 +3,9 @@ import Keyspace
 import WriteAheadLog
 
 extension ReplicaOpening {
-    /// Sets a damaged file aside, and builds the state anew from what is here.
+    /// Builds the state anew from what is here, in the place of any keyspace.
     func rebuild(damage: String?) throws(ReplicaFailure) -> State {
         guard let damage else { return try rebuild() }
-        try FileSystem.removeTree(directory.damagedKeyspace)
-        try FileSystem.rename(directory.keyspace, directory.damagedKeyspace)
-        try FileSystem.syncDirectory(directory.path)
-        settings.notice(
-            "the keyspace file is damaged (\(damage)); it is kept in"
-                + " \(directory.damagedKeyspace), and rebuilt from snapshot and log")
         do throws(ReplicaFailure) {
             let state = try rebuild()
             settings.notice(
@@ -71,7 +65,7 @@ extension ReplicaOpening {
     /// Brings a keyspace up to what the log has; nil if the two do not fit.
     ///
     /// - Parameter keyspace: not trusted: if this comes to an end here, it begins anew.
-    private func replay(_ keyspace: Keyspace) throws -> State? {
+    func replay(_ keyspace: Keyspace) throws -> State? {
         // A wrong state waits for the leader's, behind which the log goes on.
         if !FileSystem.exists(directory.diverged) {
             try LogReplay.run(

@@ -25,8 +25,8 @@ public struct OpenedReplica {
 /// Brings log, keyspace and snapshot files of a directory together, by the rules of durability in
 /// docs/internals/architecture.md.
 ///
-/// The keyspace file is used as it is if it can be trusted and the log reaches back to it. Else it
-/// is rebuilt from the newest snapshot file that the log reaches back to, or from nothing if the
+/// The keyspace file is used as it is if it passes its audit and the log reaches back to it. Else
+/// it is rebuilt from the newest snapshot file that the log reaches back to, or from nothing if the
 /// log is whole.
 public struct ReplicaOpening {
     let settings: ReplicaSettings
@@ -73,29 +73,19 @@ public struct ReplicaOpening {
 
     typealias State = (log: WriteAheadLog, recovered: RecoveredLog, keyspace: Keyspace)
 
-    private func openState() throws(ReplicaFailure) -> State {
-        let damage: String?
-        do {
-            let verdict = try BootMark.verdict(directory: directory.keyspace)
-            if case .damaged(let reason) = verdict { damage = reason } else { damage = nil }
-            if verdict == .trusted, let state = try openAsItIs() { return state }
-        } catch let error as KeyspaceError where error.code == .corrupt {
-            return try rebuild(damage: error.message)
-        } catch {
-            throw ReplicaFailure(wrapping: error)
-        }
-        return try rebuild(damage: damage)
-    }
-
     /// nil if the keyspace must be rebuilt; throws KeyspaceError when it is damaged.
-    private func openAsItIs() throws -> State? {
-        guard FileSystem.exists(directory.keyspace) else { return nil }
-        let keyspace = try openKeyspace()
+    func openAsItIs(_ finding: KeyspaceAudit.Finding) throws -> State? {
+        let keyspace = try openKeyspace(finding)
         do {
             let applied = keyspace.appliedIndex
             let hasPeers = try hasPeers(keyspace)
             var (log, recovered) = try openLog(
                 applied: applied, keyspace.appliedTerm, hasPeers: hasPeers)
+            if applied > recovered.lastIndex, !hasPeers, recovered.lastIndex > 0,
+                recovered.hardState.term >= keyspace.appliedTerm
+            {
+                (log, recovered) = try advance(log, from: recovered.lastIndex, to: keyspace)
+            }
             if applied > recovered.lastIndex {
                 let failure = ReplicaFailure(
                     .corrupt,
@@ -123,6 +113,21 @@ public struct ReplicaOpening {
         }
     }
 
+    /// For the only voter, whose files were copied while it ran, the log first. The keyspace is
+    /// whole and has all that the log has.
+    private func advance(
+        _ log: WriteAheadLog, from last: UInt64, to keyspace: Keyspace
+    ) throws -> (log: WriteAheadLog, recovered: RecoveredLog) {
+        let saved = try directory.saveSnapshot(of: keyspace, clusterID: settings.clusterID)
+        try log.mark(SnapshotMark(index: saved.index, term: saved.term, isInstalled: true))
+        try log.sync()
+        log.close()
+        settings.notice(
+            "the log in \(directory.log) ends at entry \(last), before the keyspace, as in a copy"
+                + " of a running replica: going on from the keyspace's entry \(saved.index)")
+        return try openLog(applied: saved.index, saved.term, hasPeers: false)
+    }
+
     /// For followers that are behind; without any the end of the log says it all.
     private var kept: KeptEntries {
         KeptEntries(
@@ -130,11 +135,14 @@ public struct ReplicaOpening {
     }
 
     /// - Parameter isTrusted: The next start may use the file as it is, if the machine stays up.
-    func openKeyspace(isTrusted: Bool = true) throws -> Keyspace {
+    func openKeyspace(_ finding: KeyspaceAudit.Finding = .whole, isTrusted: Bool = true) throws
+        -> Keyspace
+    {
         try FileSystem.makeDirectory(directory.keyspace)
         if isTrusted { try BootMark.markRunning(directory: directory.keyspace) }
         let keyspace = try Keyspace.open(
             directory: directory.keyspace, options: settings.keyspace)
+        try keyspace.seal(after: finding)
         try checkCluster(of: keyspace)
         return keyspace
     }

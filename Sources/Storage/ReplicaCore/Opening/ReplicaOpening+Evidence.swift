@@ -1,0 +1,125 @@
+import Basics
+import Disks
+import Glibc
+import Keyspace
+import Raft
+import WriteAheadLog
+
+/// Whether the keyspace file is used, removed or set aside. The boot mark can raise a doubt; only
+/// the file's content can settle one.
+extension ReplicaOpening {
+    func openState() throws(ReplicaFailure) -> State {
+        do {
+            let label = try KeyspaceAudit.label(directory: directory.keyspace)
+            if let cluster = label.cluster { try checkCluster(cluster) }
+            let verdict = try BootMark.verdict(directory: directory.keyspace)
+            let word = try BootMark.word(directory: directory.keyspace)
+            var damage: String?
+            if case .damaged(let reason) = verdict { damage = reason }
+            // Asked at most once, because it reads the log and a snapshot.
+            var known: Bool?
+            func isReplaceable() throws -> Bool {
+                let answer: Bool = try known ?? canRebuild(through: label.appliedIndex)
+                known = answer
+                return answer
+            }
+            do {
+                if word != .damaged, let state = try openIfWhole(verdict, word, isReplaceable) {
+                    return state
+                }
+            } catch let error as KeyspaceError where error.code == .corrupt {
+                damage = error.message
+            }
+            if FileSystem.exists(keyspaceFile) {
+                try retire(damage: damage, isMarked: word != nil, isReplaceable)
+            }
+            return try rebuild(damage: damage)
+        } catch {
+            throw ReplicaFailure(wrapping: error)
+        }
+    }
+
+    private var keyspaceFile: String { directory.keyspace + "/" + Keyspace.fileName }
+
+    /// A file in doubt is used only if it is whole and nothing can replace it.
+    private func openIfWhole(
+        _ verdict: BootMark.Verdict, _ word: BootMark.Word?, _ isReplaceable: () throws -> Bool
+    ) throws -> State? {
+        if verdict != .trusted, try isReplaceable() { return nil }
+        let finding = try KeyspaceAudit.run(directory: directory.keyspace)
+        switch finding {
+        case .empty: return nil
+        case .unsealed:
+            guard verdict == .trusted, try word == .clean || !isReplaceable() else { return nil }
+        case .whole: break
+        }
+        if word != nil { return try openAsItIs(finding) }
+        // Perhaps a rebuild left it, before it was held against the log.
+        let keyspace: Keyspace = try openKeyspace(isTrusted: false)
+        return keyspace.appliedIndex > 0 ? try replay(keyspace) : nil
+    }
+
+    /// Sets the file aside, unless the rebuild may remove it.
+    private func retire(
+        damage: String?, isMarked: Bool, _ isReplaceable: () throws -> Bool
+    ) throws {
+        // What a rebuild left must not displace the file that it was to replace.
+        if !isMarked, FileSystem.exists(directory.damagedKeyspace) { return }
+        let problem: String = damage.map { "is damaged (\($0))" } ?? "cannot be used with this log"
+        if damage == nil || !hasRoomForTwo, try isReplaceable() {
+            guard damage != nil else { return }
+            return settings.notice(
+                "the keyspace file \(problem); it is removed to make room, and rebuilt from"
+                    + " snapshot and log")
+        }
+        try FileSystem.removeTree(directory.damagedKeyspace)
+        try FileSystem.rename(directory.keyspace, directory.damagedKeyspace)
+        try FileSystem.syncDirectory(directory.path)
+        settings.notice(
+            "the keyspace file \(problem); it is kept in \(directory.damagedKeyspace), and rebuilt"
+                + " from snapshot and log")
+    }
+
+    /// Whether a second keyspace file would leave room for a snapshot of it.
+    private var hasRoomForTwo: Bool {
+        var status = stat()
+        guard unsafe stat(keyspaceFile, &status) == 0, let disk = try? DiskSpace(at: directory.path)
+        else { return true }
+        return disk.freeBytes / 512 / 2 > status.st_blocks
+    }
+
+    /// Whether an intact snapshot, or the founders, and an intact log hold all that the file held.
+    ///
+    /// - Parameter applied: nil if the file does not say.
+    private func canRebuild(through applied: UInt64?) throws -> Bool {
+        for index in try directory.snapshotIndexes().reversed() {
+            let header = try? SnapshotFile.verifyChecksums(directory.snapshot(index: index))
+            if header?.clusterID == settings.clusterID, try logLeads(from: index, to: applied) {
+                return true
+            }
+        }
+        guard applied == 0 || FileSystem.exists(directory.founders) else { return false }
+        return try logLeads(from: 0, to: applied)
+    }
+
+    private func logLeads(from index: UInt64, to applied: UInt64?) throws -> Bool {
+        var (previous, last): (UInt64, UInt64) = (.max, 0)
+        do throws(LogError) {
+            _ = try LogScan.scan(
+                settings.makeLogFiles(directory.log), clusterID: settings.clusterID, behind: index,
+                begin: { before, _ in (previous, last) = (before, before) },
+                cut: { last = min(last, $0) },
+                visit: { record, _, _ in
+                    if case .entry(let entry) = record { last = entry.index }
+                    if case .snapshot(let mark) = record, mark.isInstalled {
+                        (previous, last) = (mark.index, mark.index)
+                    }
+                    return nil
+                })
+        } catch {
+            guard error.kind == .corrupt else { throw error }
+            return false
+        }
+        return previous <= index && last >= max(index, applied ?? 1)
+    }
+}
