@@ -70,8 +70,6 @@ class SteeringTests(FuzzTools, unittest.TestCase):
             "--replicas 8": "from 1 to 7",
             "--replicas 1 --only partition": "from 2 to 7 for partition",
             "--replicas 7 --only learner": "from 1 to 6 for learner",
-            "--seed 1 --seeds 5": "--seed runs one seed",
-            "--minutes 1 --seeds 5": "cannot be combined",
             f"--first-seed {2**64 - 2}": "the last seed must be less",
             "--list --seed 1": "no other options",
             "--report absent/run.html": "absent/run.html: No such file",
@@ -81,6 +79,12 @@ class SteeringTests(FuzzTools, unittest.TestCase):
                 done = self.fuzz(line, check=False)
                 self.assertEqual((done.code, done.out), (64, ""))
                 self.assertIn(cause, done.err)
+
+    def test_a_seed_overrides_a_campaign_and_says_so(self):
+        alone = self.fuzz("--seed 3 --steps 1")
+        added = self.fuzz("--first-seed 9 --seeds 5 --seed 3 --steps 1")
+        self.assertEqual(added.out.split()[-1], alone.out.split()[-1])
+        self.assertIn("--seed overrides", added.err)
 
     def test_a_full_disk_is_an_error(self):
         done = self.fuzz("--seed 1 --steps 1 --history /dev/full", check=False)

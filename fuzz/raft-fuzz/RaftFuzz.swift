@@ -57,12 +57,6 @@ struct RaftFuzz: ParsableCommand {
         guard steps > 0, workers > 0, seeds != 0, minutes != 0 else {
             throw ValidationError("--steps, --seeds, --minutes and --workers are at least 1")
         }
-        guard seed == nil || firstSeed == nil && seeds ?? 1 == 1 else {
-            throw ValidationError("--seed runs one seed; for several, use --first-seed and --seeds")
-        }
-        guard minutes == nil || seeds == nil else {
-            throw ValidationError("--minutes and --seeds cannot be combined")
-        }
         guard count <= .max - first else {
             throw ValidationError("the last seed must be less than \(UInt64.max)")
         }
@@ -70,6 +64,18 @@ struct RaftFuzz: ParsableCommand {
         guard !list || CommandLine.arguments.count == 2 else {
             throw ValidationError("--list takes no other options")
         }
+    }
+
+    /// These combinations are no errors, so that `--seed N` can be added to a campaign's command.
+    private func noteOverrides() {
+        if seed != nil, firstSeed != nil || seeds ?? 1 != 1 {
+            complain("Warning: --seed overrides --first-seed and --seeds")
+        }
+        if minutes != nil, seeds != nil { complain("Warning: --minutes overrides --seeds") }
+    }
+
+    private func complain(_ line: String) {
+        _ = unsafe write(STDERR_FILENO, line + "\n", line.utf8.count + 1)
     }
 
     private func steering() throws -> Steering {
@@ -104,6 +110,7 @@ struct RaftFuzz: ParsableCommand {
             }
         #endif
         if worker { Glibc.exit(Worker.run(first: first, count: count, settings)) }
+        noteOverrides()
         Glibc.exit(runCampaign(settings, try SeedFiles(report: report, history: history)))
     }
 
@@ -122,8 +129,7 @@ struct RaftFuzz: ParsableCommand {
                 seed: campaign.failure?.seed ?? first, settings,
                 crashes: campaign.failure?.code == ExitCode.crash.rawValue)
         } catch {
-            let line: String = "Error: \(error)\n"
-            _ = unsafe write(STDERR_FILENO, line, line.utf8.count)
+            complain("Error: \(error)")
             fileCode = .unwritten
         }
         if let failure = campaign.failure {
