@@ -15,7 +15,7 @@ let hot: [String] = words(
 /// No request, packet or pod start spends time in these, so no profile optimizes them.
 let cold: [String] = words(
     "CLI Settings Joining Recovery ManifestFolder Maintenance Supervisor Dashboard CRIClient "
-        + "DriverClient CSI Devices SignIn")
+        + "DriverClient CSI Devices SignIn Inspection")
 
 /// These generate heavy load. Other tests take longer to optimize than to run.
 let loadTests: [String] = words(
@@ -322,6 +322,8 @@ let modules: [Target] = [
     // Brings a cluster back: backups, their schedule, restore, import.
     module(
         "Programs/Recovery", "APIServer Backup EtcdAPI Joining Migration Logging NIOCore NIOPosix"),
+    // Shows what the files of a store hold: `martlet dump`.
+    module("Programs/Inspection", "Recovery ArgumentParser"),
     // Applies the folder of `--manifests`.
     module("Programs/ManifestFolder", "History Joining"),
     // A server's periodic work on its store.
@@ -334,7 +336,7 @@ let modules: [Target] = [
     // Examines or cleans a host: `status`, `check`, `reset`.
     module("Programs/Maintenance", "Server NIOCore NIOPosix"),
     // The command line.
-    module("Programs/CLI", "Maintenance ArgumentParser Logging NIOCore NIOPosix"),
+    module("Programs/CLI", "Inspection Maintenance ArgumentParser Logging NIOCore NIOPosix"),
 ]
 
 /// The programs, and the libraries that only they and the tests use.
@@ -351,7 +353,7 @@ let tools: [Target] = [
     program("fuzz/raft-fuzz", "CJemalloc Simulator ArgumentParser", standalone),
     program("tools/programs/json-bench", "CJemalloc ObjectCache"),
     program("tools/programs/keyspace-bench", "Keyspace ArgumentParser"),
-    program("tools/programs/martlet-dump", "Backup Migration ArgumentParser", standalone),
+    program("tools/programs/martlet-dump", "Inspection ArgumentParser", standalone),
     program(
         "tools/programs/node-load", "CJemalloc GateCalls PKI ArgumentParser NIOCore NIOPosix",
         standalone),

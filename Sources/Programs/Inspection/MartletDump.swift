@@ -1,11 +1,11 @@
-import ArgumentParser
+package import ArgumentParser
 import Basics
 import Documents
 import Keyspace
 
 /// Looks into a replica's directory, live or stopped, or into a snapshot file.
-struct MartletDump: ParsableCommand {
-    static let configuration = CommandConfiguration(
+package struct MartletDump: ParsableCommand {
+    package static let configuration = CommandConfiguration(
         commandName: "martlet-dump",
         abstract: "Inspect and verify a replica directory, snapshot or log archive.",
         usage: "martlet-dump PATH ACTION [OPERANDS] [OPTIONS]",
@@ -67,7 +67,9 @@ struct MartletDump: ParsableCommand {
     @Flag(help: "Confirm writing NEW-DIR (repair).")
     var yes = false
 
-    func validate() throws {
+    package init() {}
+
+    package func validate() throws {
         let wanted: ClosedRange<Int> =
             switch action {
             case .get, .history, .repair: 1...1
@@ -104,7 +106,7 @@ struct MartletDump: ParsableCommand {
 
     private var operand: Bytes { Bytes((operands.first ?? "").utf8) }
 
-    func run() throws {
+    package func run() throws {
         let output = Output(isJSON: json)
         do {
             let place = try Place(path)
