@@ -390,6 +390,7 @@ let unitTests: [Target] = [
     tests("HostState", "HostState TestSupport Logging"),
     tests("Host", "Host"),
     tests("Ingress", "Ingress NIOCore NIOEmbedded NIOHTTP1 NIOPosix"),
+    tests("Inspection", "Inspection TestSupport ArgumentParser"),
     tests("Joining", "Joining TestSupport"),
     tests("Keyspace", "TestSupport"),
     tests("Kinds", "Kinds"),

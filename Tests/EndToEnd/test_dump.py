@@ -65,6 +65,11 @@ class DumpTests(unittest.TestCase):
                                self.cluster.directory + "/replica-3")}
         self.assertEqual(len(hashes), 1)
 
+    def test_live_replicas_are_compared_at_a_common_revision(self):
+        verdict, = lines(self.replica, "compare", self.cluster.directory + "/replica-2")
+        self.assertTrue(verdict["equal"])
+        self.assertEqual(verdict["revision"], verdict["otherRevision"])
+
     def test_diff_history_and_get(self):
         newest = lines(self.file, "hash")[0]["revision"]
         changes = {line["key"]: line["change"]

@@ -124,6 +124,20 @@ class MoveFromKubernetes(unittest.TestCase):
         self.assertRegex(done.err, "nothing is imported: no .* key .* decrypts /registry/")
         self.assertEqual(os.listdir(cluster.scratch), [])
 
+    def test_the_dump_makes_manifests_of_the_snapshot(self):
+        cluster = Cluster(nodes=0, replicas=1)
+        self.addCleanup(cluster.close)
+        cluster.up()
+        words = [DUMP, self.snapshot, "objects", "-oyaml", "--encryption-provider-config",
+                 str(self.folder / "right")]
+        self.assertNotRegex(run(words).out, "hunter2|aHVudGVyMg")
+        cluster.kubectl("create", "-f-", input=run([*words, "crd"]).out)
+        wait_for("the kind", lambda: cluster.kubectl("get", "widgets", check=False).code == 0)
+        manifests = run([*words, "deploy,svc,secret,cm,widget", "-n", "default", "--show-secrets"])
+        cluster.kubectl("apply", "-f-", input=manifests.out)
+        self.assertEqual(cluster.get_json("deploy/web")["spec"], self.before[0]["spec"])
+        self.assertEqual(cluster.get_json("secret/key")["data"], self.before[2]["data"])
+
     def test_the_dump_prints_protobuf_objects(self):
         cluster, _ = self.take()
         replica = cluster.directory + "/replica-1"

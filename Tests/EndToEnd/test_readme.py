@@ -183,6 +183,8 @@ def name_of(line):
 PAGES = ["README.md", "docs/guides/store.md", "docs/guides/backups.md"]
 README = {heading: found for page in [*PAGES, "docs/performance/store.md"]
           for heading, found in blocks(page).items()}
+# test_dump_sources covers the rest of that page.
+README["Read a replica's files"] = blocks("docs/guides/dump.md")["Read a replica's files"]
 
 
 class BlockTests(unittest.TestCase):

@@ -96,10 +96,12 @@ class TarballTests(unittest.TestCase):
         names = " ".join(path.name for path in self.root.rglob("*.so*"))
         self.assertNotRegex(
             names, "swift|Foundation|icu|lmdb|jemalloc|ldns|yaml|nghttp2|sodium|libre2|stdc")
-        for program in "usr/local/bin/martlet", "usr/bin/martlet-dump":
+        for program in "usr/local/bin/martlet", "usr/local/bin/martlet-dump":
             path = str(self.root / program)
             headers = run(["readelf", "--program-headers", "--dynamic", path]).out
             self.assertNotRegex(headers, "INTERP|NEEDED")
+        for folder in self.unpacked, self.root / "usr/bin":
+            self.assertEqual(os.readlink(folder / "martlet-dump"), "martlet")
         keys = self.inside("martlet-dump", "/var/lib/martlet/replica-1", "keys", "/registry/")
         self.assertIn("/registry/namespaces/default", keys.out)
 

@@ -6,11 +6,11 @@ public import Basics
 /// an error with its place and nothing else.
 public final class BoltReader {
     private let file: BoltFile
-    private let fileBytes: Int
-    private let pageBytes: Int
+    public let fileBytes: Int
+    public let pageBytes: Int
     private let root: UInt64
     /// Pages from here on do not exist.
-    private let pageEnd: UInt64
+    public let pageEnd: UInt64
 
     public init(_ path: String) throws(BoltError) {
         file = try BoltFile(path, creating: false)
@@ -77,6 +77,31 @@ public final class BoltReader {
         return names
     }
 
+    /// What the tree of a bucket takes. A small bucket has no page of its own.
+    public struct Usage: Sendable {
+        public var entries: UInt64 = 0
+        public var depth: UInt64 = 0
+        public var branchPages: UInt64 = 0
+        public var leafPages: UInt64 = 0
+        public var overflowPages: UInt64 = 0
+    }
+
+    /// Reads and counts every page of a top-level bucket. All is 0 if there is no such bucket.
+    public func usage(of bucket: Bytes) throws -> Usage {
+        var usage = Usage()
+        guard let place = try place(of: bucket) else { return usage }
+        func count(_ page: Bytes, depth: Int) {
+            let isLeaf: Bool = page.number(at: 8, width: 2) == BoltFormat.PageFlags.leaf
+            if isLeaf { usage.entries += page.number(at: 10, width: 2) }
+            usage.depth = max(usage.depth, UInt64(depth + 1))
+            guard case .page = place else { return }
+            if isLeaf { usage.leafPages += 1 } else { usage.branchPages += 1 }
+            usage.overflowPages += page.number(at: 12, width: 4)
+        }
+        try walk(place, depth: 0, eachPage: count) { _, _, _ in }
+        return usage
+    }
+
     private enum Place {
         case page(UInt64)
         /// A small bucket lies, as one page, within its parent's value.
@@ -97,7 +122,7 @@ public final class BoltReader {
     }
 
     private func walk<Failure: Error>(
-        _ place: Place, depth: Int,
+        _ place: Place, depth: Int, eachPage: (Bytes, Int) -> Void = { _, _ in },
         _ body: (ArraySlice<UInt8>, ArraySlice<UInt8>, Bool) throws(Failure) -> Void
     ) throws {
         let (bytes, offset) = try page(at: place)
@@ -109,6 +134,7 @@ public final class BoltReader {
         guard BoltFormat.pageHeaderBytes + count * BoltFormat.elementBytes <= bytes.count else {
             throw BoltError(file.path, at: offset, "a page of \(count) elements is too short")
         }
+        eachPage(bytes, depth)
         for index in 0..<count {
             let element = BoltFormat.pageHeaderBytes + index * BoltFormat.elementBytes
             switch flags {
@@ -124,7 +150,7 @@ public final class BoltReader {
                 try body(bytes[start..<keyEnd], bytes[keyEnd..<end], isBucket)
             case BoltFormat.PageFlags.branch:
                 let child = bytes.number(at: element + 8, width: 8)
-                try walk(.page(child), depth: depth + 1, body)
+                try walk(.page(child), depth: depth + 1, eachPage: eachPage, body)
             default:
                 throw BoltError(file.path, at: offset, "neither a branch nor a leaf")
             }

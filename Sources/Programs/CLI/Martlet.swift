@@ -1,5 +1,6 @@
 public import ArgumentParser
 import CMartlet
+import Inspection
 import Settings
 import Supervisor
 
@@ -13,6 +14,7 @@ public struct Martlet: AsyncParsableCommand {
             StartCommand.self, StopCommand.self, StatusCommand.self, KubeconfigCommand.self,
             ListCommand.self, DeleteCommand.self,
             UpCommand.self, ServerCommand.self, AgentCommand.self, StoreCommand.self,
+            DumpCommand.self,
             TokenCommand.self, NodeCommand.self,
             BackupCommand.self, CertificateCommand.self, SupportBundleCommand.self,
             PluginsCommand.self, NetworkCommand.self,
@@ -28,6 +30,10 @@ public struct Martlet: AsyncParsableCommand {
     public static func start() async {
         martlet_survive_file_limit()
         ChosenMutant.activate()
+        if CommandLine.arguments.first?.split(separator: "/").last == "martlet-dump" {
+            MartletDump.main()
+            exit()
+        }
         if let standIn = StandIn(startedAs: CommandLine.arguments.first ?? "") {
             do { try await standIn.run(Array(CommandLine.arguments.dropFirst())) } catch {
                 exit(withError: error)

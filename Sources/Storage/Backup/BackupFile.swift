@@ -1,11 +1,11 @@
 public import Basics
 import Documents
-import Keyspace
+package import Keyspace
 
 /// One file with a snapshot, keys, settings and perhaps volumes;
 /// docs/internals/formats/snapshot.md.
 public enum BackupFile {
-    static let kind = ChunkedFile(magic: "MRTLBKUP", versions: 1...2, name: "a backup")
+    package static let kind = ChunkedFile(magic: "MRTLBKUP", versions: 1...2, name: "a backup")
     /// The first byte of a chunk: it names the next member, continues the current one, or
     /// withdraws it.
     static let nameTag: UInt8 = 1

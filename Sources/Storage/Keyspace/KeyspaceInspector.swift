@@ -2,7 +2,7 @@ public import Basics
 import Host
 import LMDB
 
-/// Reads a keyspace file, in use or not, without changing anything: for `martlet-dump`.
+/// Reads a keyspace file, in use or not, without changing anything: for `martlet dump`.
 ///
 /// A walk lets go of its read transaction every 100 ms, and whenever it shows what it found, so
 /// that it never keeps the writer from reusing pages for long; what it sees then is of several
@@ -28,6 +28,13 @@ public final class KeyspaceInspector {
         public var version: Int64
         public var lease: Int64
         public var valueBytes: Int
+
+        /// The put that left a key as it is. Its number within the revision is not known.
+        public init(_ put: KeyValue) {
+            (key, revision, sub, isDelete) = (put.key, put.modRevision, 0, false)
+            (createRevision, version, lease) = (put.createRevision, put.version, put.lease)
+            valueBytes = put.value.count
+        }
 
         init(_ key: Bytes, _ entry: IndexEntry) {
             self.key = key
@@ -169,6 +176,29 @@ public final class KeyspaceInspector {
         }
     }
 
+    /// A change with its value; nil if a compaction has removed it since it was listed.
+    public func whole(_ change: Change) throws(KeyspaceError) -> SnapshotHistory.Change? {
+        let position = RecordPosition(revision: change.revision, sub: change.sub)
+        let record: Record? = try read { view throws(KeyspaceError) in
+            try view.record(at: position, withValue: true)
+        }
+        return record.map {
+            SnapshotHistory.Change(
+                keyValue: $0.keyValue, sub: change.sub, isDelete: change.isDelete)
+        }
+    }
+
+    /// The leases of one state, by id, with their keys.
+    public func leases() throws(KeyspaceError) -> [LeaseStatus] {
+        try read { view throws(KeyspaceError) in
+            var leases: [LeaseStatus] = try view.leases()
+            for index in leases.indices {
+                leases[index].keys = try view.keys(ofLease: leases[index].id)
+            }
+            return leases
+        }
+    }
+
     /// A key as it stood at a revision, 0 for now.
     public func get(
         _ key: Bytes, revision: Int64
@@ -190,7 +220,14 @@ public final class KeyspaceInspector {
         while true {
             let request = RangeRequest(
                 KeyRange(start: from, end: range.end), limit: 256, revision: revision)
-            let answer = try read { view throws(KeyspaceError) in try view.range(request) }
+            let answer = try read {
+                view throws(KeyspaceError) -> Result<RangeResponse, StoreError> in
+                if let refusal = view.refusal(ofRevision: revision) { return .failure(refusal) }
+                // Without a count, each page would walk all the rest to find it.
+                let end: Int64 = try view.revision(readBy: request)
+                let page = try view.select(request, .none, at: end, count: 0)
+                return .success(try view.response(page, pending: 0))
+            }
             switch answer {
             case .failure(let error): return .failure(error)
             case .success(let found):

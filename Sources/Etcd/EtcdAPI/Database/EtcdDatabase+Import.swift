@@ -100,13 +100,13 @@ extension EtcdDatabase {
 
     /// `etcdutl snapshot restore --bump-revision` writes an empty record at the new revision and
     /// marks that revision as compacted. etcd keeps the record through all later compactions.
-    private static func isBump(_ key: Bytes, upTo compactRevision: Int64) -> Bool {
+    static func isBump(_ key: Bytes, upTo compactRevision: Int64) -> Bool {
         key.count == 17 && key[8] == UInt8(ascii: "_") && bigEndian(key[9..<17]) == 0
             && bigEndian(key[0..<8]) <= UInt64(compactRevision)
     }
 
     /// Revision, `_`, number within it, and `t` after a deletion; the value is a `KeyValue`.
-    private static func change(
+    static func change(
         _ path: String, _ key: Bytes, _ value: Bytes
     ) throws(EtcdDatabaseError) -> SnapshotHistory.Change {
         let isDelete = key.count == 18
@@ -142,7 +142,7 @@ extension EtcdDatabase {
 }
 
 /// What etcd keeps about its history beside it.
-private struct EtcdMeta {
+struct EtcdMeta {
     var compactRevision: Int64 = 0
 
     init(_ reader: BoltReader, _ path: String) throws {

@@ -1,11 +1,11 @@
-import Documents
+package import Documents
 
 /// kube-apiserver stores CustomResourceDefinitions as `v1beta1`, which it no longer serves.
-enum BetaDefinition {
-    static let apiVersion: String = "apiextensions.k8s.io/v1beta1"
+package enum BetaDefinition {
+    package static let apiVersion: String = "apiextensions.k8s.io/v1beta1"
 
     /// The definition in `v1`, where each version has what the beta shares between them.
-    static func converted(_ beta: JSON) -> JSON {
+    package static func converted(_ beta: JSON) -> JSON {
         var json: JSON = beta
         json["apiVersion"] = "apiextensions.k8s.io/v1"
         var spec: JSON = beta["spec"] ?? [:]

@@ -1,10 +1,10 @@
 import Documents
 import Kinds
-import Objects
+package import Objects
 import Views
 
 /// What belongs to the machines and the control plane that a cluster leaves behind.
-enum OldClusterParts {
+package enum OldClusterParts {
     private static let rebuilt: String = "the new cluster has its own"
     private static let replaced: [String: Set<String>] = [
         "Service": ["default/kubernetes", "kube-system/kube-dns"],
@@ -18,7 +18,7 @@ enum OldClusterParts {
     ]
 
     /// Why a whole kind is left out; nil if it is not.
-    static func reason(for kind: ResourceKind) -> String? {
+    package static func reason(for kind: ResourceKind) -> String? {
         switch kind {
         case .event: "events expire"
         case .ipAddress: rebuilt
@@ -28,7 +28,7 @@ enum OldClusterParts {
     }
 
     /// Why the object is left out; nil if it is not.
-    static func reason(for object: Object) -> String? {
+    package static func reason(for object: Object) -> String? {
         let isBuiltIn: Bool =
             replaced[object.kind.kind]?.contains("\(object.namespace)/\(object.name)") == true
             || object.label("kube-aggregator.kubernetes.io/automanaged") != nil

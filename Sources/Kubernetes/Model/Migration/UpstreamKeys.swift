@@ -47,7 +47,7 @@ public struct UpstreamKeys: Sendable {
 
     /// The object in an encrypted value; nil if no key gives one. Two resources may have different
     /// keys of the same name, so all are tried.
-    func open(_ value: Bytes, at storeKey: Bytes) -> Bytes? {
+    package func open(_ value: Bytes, at storeKey: Bytes) -> Bytes? {
         for key in keys where value.hasPrefix(key.prefix) {
             let box = Bytes(value.dropFirst(key.prefix.count))
             guard let plain = try? Self.decrypt(box, key, storeKey),

@@ -1,78 +1,153 @@
 import Backup
 import Basics
+import EtcdAPI
 import Glibc
+import Host
 import Keyspace
+import Recovery
 
-/// What PATH names.
+/// What PATH names. Files are known by their first bytes.
 struct Place {
     enum Kind {
-        case replica, keyspace, snapshot, archive
-        /// Of snapshots and archives.
+        case replica, keyspace, snapshot, archive, backup
+        /// Of snapshots, archives and backups.
         case folder
+        case etcdDatabase, etcdDirectory
     }
 
-    let path: String
-    let kind: Kind
+    /// As it is shown.
+    private(set) var path: String
+    private(set) var kind: Kind = .snapshot
+    /// The file that holds the state, where one does.
+    private(set) var file: String
+    /// All replicas, if PATH is a data directory. The place is the one that has applied most.
+    private(set) var replicas: [String] = []
+    private(set) var isEncrypted: Bool = false
+    /// Whether another process has the keyspace open.
+    private(set) var isLive: Bool = false
 
+    /// Call it before any keyspace is open: closing a lock file gives up the process's locks on it.
     init(_ path: String) throws {
         var path = path
         while path.count > 1, path.hasSuffix("/") { path.removeLast() }
-        self.path = path
+        (self.path, file) = (path, path)
         var status = stat()
         guard unsafe stat(path, &status) == 0 else {
-            throw DumpError("\(path): \(unsafe String(cString: strerror(errno)))")
+            throw DumpError("\(path): \(errnoText(errno))")
         }
-        if status.st_mode & S_IFMT != S_IFDIR {
-            kind = ArchiveFile(path: path) == nil ? .snapshot : .archive
-        } else if Source.exists(path + "/" + Keyspace.fileName) {
-            kind = .keyspace
-        } else if Source.exists(path + "/keyspace") || Source.exists(path + "/log") {
-            kind = .replica
-        } else if !Source.files(in: path, suffix: ".snapshot").isEmpty
-            || !Source.files(in: path, suffix: ".entries").isEmpty
-        {
-            kind = .folder
-        } else {
-            throw DumpError(
-                "\(path) holds neither a replica nor snapshots\(Self.hint(path))")
+        switch status.st_mode & S_IFMT {
+        case S_IFDIR: try recognizeFolder()
+        case S_IFREG: try recognizeFile()
+        default: throw DumpError("\(path) is neither a file nor a folder")
         }
+        isLive = lockFile.map(Self.isLocked) ?? false
     }
-}
 
-extension Place {
+    var isOfEtcd: Bool { kind == .etcdDatabase || kind == .etcdDirectory }
+
     /// Where the keyspace of a replica is.
     var keyspacePath: String { kind == .replica ? path + "/keyspace" : path }
 
-    /// Writes what is intact of the keyspace or of the snapshot file into a new snapshot file.
-    ///
-    /// - Parameter damaged: called with the damaged places of a snapshot file.
-    func salvage(
-        to target: String, damaged: (SnapshotSurvey.Damage) -> Void = { _ in }
-    ) throws -> Salvage {
-        let now = WallTime.nowMilliseconds()
-        switch kind {
-        case .replica, .keyspace:
-            let scan = try KeyspaceScan(directory: keyspacePath)
-            let log = try? ReplicaLog.scan(path + "/log", .goOn)
-            return try scan.salvage(
-                try scan.verify(),
-                elsewhere: Source.files(in: path + "/snapshots", suffix: ".snapshot"),
-                clusterID: log?.clusterID ?? 0, createdMilliseconds: now, to: target)
-        case .snapshot:
-            let (survey, salvage) = try SnapshotSurvey.salvage(
-                path, createdMilliseconds: now, to: target)
-            survey.damage.forEach(damaged)
-            return salvage
-        case .archive, .folder: preconditionFailure("\(path) holds no state")
+    /// Of etcd's data directory.
+    var etcdLogPath: String { Files.folder(of: Files.folder(of: file)) + "/wal" }
+
+    /// LMDB's table of readers.
+    var lockFile: String? {
+        guard let real = Files.resolved(file), real.hasSuffix("/" + Keyspace.fileName) else {
+            return nil
+        }
+        return Files.folder(of: real) + "/lock.mdb"
+    }
+
+    /// In a folder, by name.
+    var backups: [String] {
+        [".backup", ".backup.age"].flatMap { Source.files(in: path, suffix: $0) }.sorted()
+    }
+
+    var needsIdentity: Bool { isEncrypted || backups.contains { $0.hasSuffix(".age") } }
+
+    /// Calls `body` with a place that can be read. The plain copy of a backup never has a name.
+    func decrypted<Value>(with identity: String?, _ body: (Place) throws -> Value) throws -> Value {
+        guard isEncrypted else { return try body(self) }
+        guard let identity else {
+            throw DumpError("\(path) is encrypted; pass --backup-identity FILE")
+        }
+        return try BackupEncryption.withPlaintext(of: path, identity: identity, host: nil) {
+            var plain: Place = self
+            plain.file = $0
+            return try body(plain)
         }
     }
 
-    /// What was perhaps meant by a folder above or below a replica's.
-    private static func hint(_ path: String) -> String {
-        if Source.exists(path + "/replica-1") {
-            return ": it is a cluster's folder; name a replica's, as \(path)/replica-1"
+    private mutating func recognizeFile() throws {
+        let beginning: Bytes = try Files.read(path, bytesMax: 64)
+        let magic = Bytes(beginning.dropFirst(16).prefix(4))
+        isEncrypted = BackupEncryption.isEncrypted(beginning: beginning)
+        if ArchiveFile(path: path) != nil {
+            kind = .archive
+        } else if isEncrypted || BackupFile.isBackup(beginning: beginning) {
+            kind = .backup
+        } else if beginning.starts(with: "MRTLSNAP".utf8) {
+            kind = .snapshot
+        } else if magic == [0xde, 0xc0, 0xef, 0xbe] || path.hasSuffix(Keyspace.fileName) {
+            kind = .keyspace
+        } else if magic == [0xed, 0xda, 0x0c, 0xed] || EtcdDatabase.isDatabase(path) {
+            kind = .etcdDatabase
+        } else if beginning.starts(with: "MRTLARCH".utf8) {
+            throw DumpError("\(path) is a log archive; give it back its name, FIRST-LAST.entries")
+        } else if path.hasSuffix(".wal") {
+            throw DumpError("\(path) is one file of a log; name the folder above the log's")
         }
-        return Source.files(in: path, suffix: ".wal").isEmpty
-            ? "" : ": it is a replica's log; name the folder above it"
+    }
+
+    private mutating func recognizeFolder() throws {
+        let names: [String] = try Files.entries(path).sorted()
+        let folder: String = path
+        let found: [String] =
+            names.filter { $0.hasPrefix("replica-") && UInt($0.dropFirst(8)) != nil }
+            .map { "\(folder)/\($0)" }.filter(Self.isReplica)
+        let databases: [String] = [path + "/member/snap/db", path + "/snap/db"]
+        if names.contains(Keyspace.fileName) {
+            (kind, file) = (.keyspace, "\(path)/\(Keyspace.fileName)")
+        } else if let newest = Self.newest(found) {
+            self = try Place(newest)
+            replicas = found
+        } else if let database = databases.first(where: Files.exists) {
+            (kind, file) = (.etcdDirectory, database)
+        } else if Self.isReplica(path) {
+            (kind, file) = (.replica, "\(path)/keyspace/\(Keyspace.fileName)")
+        } else if !backups.isEmpty
+            || names.contains(where: { $0.hasSuffix(".snapshot") || $0.hasSuffix(".entries") })
+        {
+            kind = .folder
+        } else {
+            let isLog: Bool = names.contains { $0.hasSuffix(".wal") }
+            throw DumpError(
+                "\(path) holds neither a replica nor snapshots"
+                    + (isLog ? ": it is a replica's log; name the folder above it" : ""))
+        }
+    }
+
+    private static func isReplica(_ path: String) -> Bool {
+        Files.exists(path + "/keyspace") || Files.exists(path + "/log")
+    }
+
+    /// One that does not open counts as the oldest.
+    private static func newest(_ replicas: [String]) -> String? {
+        let applied: [UInt64] = replicas.map { path in
+            let summary: KeyspaceInspector.Summary? = try? Place(path).withKeyspace {
+                try KeyspaceInspector(directory: $0).summary()
+            }
+            return summary?.state.appliedIndex ?? 0
+        }
+        return zip(replicas, applied).max { $0.1 < $1.1 }?.0
+    }
+
+    private static func isLocked(_ path: String) -> Bool {
+        let descriptor: Int32 = unsafe open(path, O_RDONLY | O_CLOEXEC)
+        guard descriptor >= 0 else { return false }
+        defer { close(descriptor) }
+        var lock = flock(l_type: Int16(F_WRLCK), l_whence: 0, l_start: 0, l_len: 1, l_pid: 0)
+        return unsafe fcntl(descriptor, F_GETLK, &lock) == 0 && lock.l_type != F_UNLCK
     }
 }

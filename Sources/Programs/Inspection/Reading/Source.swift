@@ -1,5 +1,8 @@
+import Backup
 import Basics
+import EtcdAPI
 import Glibc
+import Host
 import Keyspace
 
 /// The content of a place: a keyspace, and what stands beside it.
@@ -10,21 +13,51 @@ final class Source {
     typealias Change = KeyspaceInspector.Change
 
     let place: Place
-    /// Of a snapshot file.
+    /// Of a snapshot file or a backup.
     let snapshot: SnapshotHeader?
+    let etcd: EtcdFile?
+    /// The revision up to which a folder's archives are replayed; 0 for all.
+    private let goal: Int64
     /// Damage was met, and only what is intact is shown.
     private(set) var isDamaged = false
     private var opened: KeyspaceInspector?
+    private var isSalvaged: Bool = false
 
-    init(_ place: Place) throws {
-        self.place = place
-        switch place.kind {
-        case .replica, .keyspace: snapshot = nil
-        case .snapshot: snapshot = try SnapshotFile.header(place.path)
-        case .archive, .folder:
+    init(_ place: Place, goal: Int64) throws {
+        (self.place, self.goal) = (place, goal)
+        if place.kind == .archive {
             throw DumpError(
                 "\(place.path) is no replica and no snapshot: only log and verify know it")
         }
+        if place.kind == .folder, Self.files(in: place.path, suffix: ".snapshot").isEmpty,
+            let last = place.backups.last
+        {
+            throw DumpError("\(place.path) is a folder of backups; name one, such as \(last)")
+        }
+        snapshot = [.snapshot, .backup].contains(place.kind) ? try place.search().header : nil
+        if place.isOfEtcd { try EtcdFile.requireStopped(place.file) }
+        etcd = place.isOfEtcd ? try EtcdFile(place.file) : nil
+        if let etcd { try check(etcd) }
+    }
+
+    /// Says if the hash is wrong, or if the database may lack writes that etcd has acknowledged.
+    private func check(_ etcd: EtcdFile) throws {
+        do { if etcd.hasHash { try EtcdDatabase.checkHash(etcd.path) } } catch {
+            isDamaged = true
+            Output.complain("martlet-dump: \(error); what is shown may be wrong")
+        }
+        guard place.kind == .etcdDirectory else { return }
+        let applied: UInt64 = try etcd.applied().index
+        guard let log = try? EtcdEntries(folder: place.etcdLogPath, filesMax: 2) else {
+            return Output.complain(
+                "martlet-dump: \(path) has no log; the last writes may be missing")
+        }
+        guard
+            let later = log.entries.first(where: { $0.index > applied && Described($0).isWrite })
+        else { return }
+        Output.complain(
+            "martlet-dump: the database in \(path) may lack the last writes; the action"
+                + " `log --index \(later.index)..` shows them")
     }
 
     var path: String { place.path }
@@ -32,10 +65,30 @@ final class Source {
     // MARK: The keyspace
 
     func summary() throws -> KeyspaceInspector.Summary {
-        try read { keyspace in try keyspace.summary() }
+        var summary = try read { keyspace in try keyspace.summary() }
+        if let applied = try etcd?.applied() {
+            (summary.state.appliedIndex, summary.state.appliedTerm) = applied
+        }
+        return summary
     }
 
-    func keys(_ range: KeyRange, _ visit: (Change) -> Void) throws {
+    func header() throws -> SnapshotHeader {
+        try snapshot ?? read { try $0.snapshot(clusterID: 0).header }
+    }
+
+    func users() throws -> AuthState {
+        if let etcd { return try EtcdDatabase.users(etcd.path) ?? AuthState() }
+        let blob: Bytes = try header().auth
+        return blob.isEmpty ? AuthState() : try AuthState(decoding: blob)
+    }
+
+    func leases() throws -> [LeaseStatus] { try read { try $0.leases() } }
+
+    func keys(_ range: KeyRange, revision: Int64, _ visit: (Change) -> Void) throws {
+        guard revision == 0 else {
+            _ = try values(range, revision: revision) { visit(Change($0)) }
+            return
+        }
         var last: Change?
         try read { keyspace in
             try keyspace.keys(range, after: last) { change in
@@ -67,7 +120,58 @@ final class Source {
     }
 
     func get(_ key: Bytes, revision: Int64) throws -> KeyValue? {
-        try read { keyspace in try keyspace.get(key, revision: revision) }.get()
+        try few(.key(key), revision: revision)[key]
+    }
+
+    /// The keys of a small range. A file is searched, not unpacked.
+    func few(_ range: KeyRange, revision: Int64) throws -> [Bytes: KeyValue] {
+        var found: [Bytes: KeyValue] = [:]
+        let isSearched: Bool = try search(range, upTo: revision) {
+            found[$0.keyValue.key] = $0.isDelete ? nil : $0.keyValue
+        }
+        if isSearched { return found }
+        found = [:]
+        _ = try values(range, revision: revision) { found[$0.key] = $0 }
+        return found
+    }
+
+    /// The last `limit` retained changes of a key. A file is searched, not unpacked.
+    func history(of key: Bytes, limit: Int) throws -> [SnapshotHistory.Change] {
+        var found: ArraySlice<SnapshotHistory.Change> = []
+        let isSearched: Bool = try search(.key(key), upTo: 0) { change in
+            if found.count == limit { found.removeFirst() }
+            found.append(change)
+        }
+        if isSearched { return Array(found) }
+        return try read { keyspace in
+            var changes: [Change] = []
+            try keyspace.changes(.key(key)) { changes.append($0) }
+            return try changes.suffix(limit).compactMap { try keyspace.whole($0) }
+        }
+    }
+
+    /// False if the keyspace has to be asked instead; what was visited does not count then.
+    private func search(
+        _ range: KeyRange, upTo revision: Int64, _ visit: (SnapshotHistory.Change) -> Void
+    ) throws -> Bool {
+        guard opened == nil, snapshot != nil || etcd != nil else { return false }
+        do {
+            if let etcd {
+                try EtcdDatabase.changes(etcd.path, in: range, upTo: revision, visit)
+            } else {
+                try place.search().changes(in: range, upTo: revision, visit)
+            }
+            return true
+        } catch let error as KeyspaceError where error.isDamage {
+            try salvage(error)
+            return false
+        } catch let error as StoreError {
+            throw refusal(of: revision, error)
+        }
+    }
+
+    private func refusal(of revision: Int64, _ error: StoreError) -> DumpError {
+        DumpError("\(path) cannot be read at revision \(revision): \(error.message)")
     }
 
     /// Answers the revision, which 0 leaves to the keyspace.
@@ -80,13 +184,15 @@ final class Source {
                 rest.start = keyValue.key + [0]
                 visit(keyValue)
             }
-        }.get()
+        }.mapError { refusal(of: revision, $0) }.get()
     }
 
     private func read<Value>(_ body: (KeyspaceInspector) throws -> Value) throws -> Value {
         do {
             return try body(try keyspace())
-        } catch let error as KeyspaceError where !isDamaged && error.isDamage {
+        } catch let error as KeyspaceError
+            where !isSalvaged && place.canBeSalvaged && error.isDamage
+        {
             try salvage(error)
             return try body(try keyspace())
         }
@@ -95,26 +201,55 @@ final class Source {
     /// Opened once: LMDB takes one opening per process.
     private func keyspace() throws -> KeyspaceInspector {
         if let opened { return opened }
-        let keyspace =
-            snapshot == nil
-            ? try KeyspaceInspector(directory: place.keyspacePath)
-            : try TemporaryFolder.use { folder in try Self.unpack(path, in: folder) }
+        let keyspace: KeyspaceInspector =
+            if let etcd {
+                try etcd.unpack()
+            } else if snapshot != nil {
+                try place.withSnapshot { file in
+                    try TemporaryFolder.use { folder in try Self.unpack(file, in: folder) }
+                }
+            } else if place.kind == .folder {
+                try replayFolder()
+            } else {
+                try place.withKeyspace { try KeyspaceInspector(directory: $0) }
+            }
         opened = keyspace
         return keyspace
     }
 
+    /// The state that a restore from the folder would have.
+    private func replayFolder() throws -> KeyspaceInspector {
+        var restore = Restore(source: path, archives: [path], goal: .everything)
+        let headers: [SnapshotHeader] = Self.files(in: path, suffix: ".snapshot").compactMap {
+            try? SnapshotFile.header($0)
+        }
+        // The history in a later snapshot serves as well, and needs no archive.
+        if goal > 0 {
+            let holder = headers.first { $0.compactRevision <= goal && goal <= $0.revision }
+            restore.goal = .revision(holder?.revision ?? goal)
+        }
+        return try TemporaryFolder.use { scratch in
+            let prepared: Restore.Prepared = try restore.prepare(scratch: scratch)
+            for note in prepared.notes { Output.complain("martlet-dump: \(note)") }
+            isDamaged = prepared.notes.contains { $0.hasPrefix("passed over") }
+            return try KeyspaceInspector(directory: scratch + "/keyspace")
+        }
+    }
+
     private func salvage(_ error: KeyspaceError) throws {
         opened = nil
-        isDamaged = true
+        (isDamaged, isSalvaged) = (true, true)
         let salvage = try TemporaryFolder.use { folder in
             let file = folder + "/intact.snapshot"
             let salvage = try place.salvage(to: file)
             opened = try Self.unpack(file, in: folder)
             return salvage
         }
+        let isWhole: Bool = snapshot == nil || salvage.entriesLost == 0
         let lost =
             salvage.lost.isEmpty
-            ? "which is all" : "without \(salvage.lost.count) changes that are known to be lost"
+            ? (isWhole ? "which is all" : "where keys may be missing or out of date")
+            : "without \(salvage.lost.count) changes that are known to be lost"
         Output.complain("martlet-dump: \(error); shown is what is intact of \(path), \(lost)")
     }
 
@@ -130,17 +265,7 @@ final class Source {
 
     /// Files of a folder with this ending, by name.
     static func files(in folder: String, suffix: String) -> [String] {
-        guard let stream = unsafe opendir(folder) else { return [] }
-        defer { unsafe closedir(stream) }
-        var names: [String] = []
-        while let entry = unsafe readdir(stream) {
-            let name = unsafe withUnsafePointer(to: &entry.pointee.d_name) {
-                unsafe $0.withMemoryRebound(to: CChar.self, capacity: 256) {
-                    unsafe String(cString: $0)
-                }
-            }
-            if name.hasSuffix(suffix) { names.append(name) }
-        }
+        let names: [String] = ((try? Files.entries(folder)) ?? []).filter { $0.hasSuffix(suffix) }
         return names.sorted().map { folder + "/" + $0 }
     }
 
@@ -156,5 +281,5 @@ final class Source {
 
 extension KeyspaceError {
     /// What is intact can perhaps be read all the same.
-    fileprivate var isDamage: Bool { code == .corrupt || code == .badSnapshot }
+    var isDamage: Bool { code == .corrupt || code == .badSnapshot }
 }

@@ -1,25 +1,41 @@
 import Glibc
+import Host
 
 /// A folder for what has to be unpacked.
 enum TemporaryFolder {
+    /// It says nothing about what was to be unpacked.
+    struct Unusable: Error, CustomStringConvertible {
+        let folder: String
+        let code: Int32
+
+        var description: String {
+            "cannot unpack in \(folder): \(errnoText(code)); set TMPDIR to another folder"
+        }
+    }
+
     private static let name = "martlet-dump-"
 
     /// Calls `body` with a new folder, and removes it with all that is in it. Files that are open
     /// can be read on. What a process leaves that is killed meanwhile goes with the next one.
     static func use<Value>(_ body: (String) throws -> Value) throws -> Value {
         let folder = try make()
-        defer { remove(folder) }
-        return try body(folder)
+        defer { Files.remove(folder) }
+        do { return try body(folder) } catch {
+            // The errors of an import keep only the text of their cause.
+            guard "\(error)".contains(errnoText(ENOSPC)) else { throw error }
+            throw Unusable(folder: Files.folder(of: folder), code: ENOSPC)
+        }
     }
 
     private static func make() throws -> String {
         var base = "/tmp"
         if let given = unsafe getenv("TMPDIR") { base = unsafe String(cString: given) }
+        if base.isEmpty { base = "/tmp" }
         removeAbandoned(in: base)
         var template = Array((base + "/\(name)XXXXXX").utf8CString)
         let folder = try unsafe template.withUnsafeMutableBufferPointer { buffer in
             guard let start = buffer.baseAddress, unsafe mkdtemp(start) != nil else {
-                throw DumpError("cannot make a directory in \(base)")
+                throw Unusable(folder: base, code: errno)
             }
             return unsafe String(cString: start)
         }
@@ -36,7 +52,7 @@ enum TemporaryFolder {
             guard unsafe stat(folder, &status) == 0, status.st_mtim.tv_sec + 60 < now,
                 let descriptor = lock(folder)
             else { continue }
-            remove(folder)
+            Files.remove(folder)
             close(descriptor)
         }
     }
@@ -47,13 +63,5 @@ enum TemporaryFolder {
         if flock(descriptor, LOCK_EX | LOCK_NB) == 0 { return descriptor }
         close(descriptor)
         return nil
-    }
-
-    private static func remove(_ folder: String) {
-        for path in Source.files(in: folder, suffix: "")
-        where !path.hasSuffix("/.") && !path.hasSuffix("/..") {
-            if unsafe unlink(path) != 0 { remove(path) }
-        }
-        unsafe rmdir(folder)
     }
 }

@@ -4,39 +4,52 @@ import Keyspace
 
 /// `history`: every retained change of a key.
 struct HistoryReport {
-    private let source: Source
-    private let key: Bytes
-    private let limit: Int
-
-    init(_ source: Source, key: Bytes, limit: Int) {
-        self.source = source
-        self.key = key
-        self.limit = limit
-    }
+    let source: Source
+    let key: Bytes
+    let limit: Int
+    /// Nil leaves them out.
+    let values: ValueReader?
 
     func write(to output: Output) throws {
-        var changes: [KeyspaceInspector.Change] = []
-        try source.changes(.key(key)) { changes.append($0) }
+        let changes: [SnapshotHistory.Change] = try source.history(of: key, limit: limit)
         guard !changes.isEmpty else {
             throw DumpError("nothing is retained of the key \(key.readable)")
         }
         if !output.isJSON { output.write(Bytes("REVISION  CHANGE  VERSION      SIZE".utf8)) }
-        for change in changes.suffix(limit) {
-            let kind = change.isDelete ? "delete" : "put"
+        var previous: Bytes?
+        for whole in changes {
+            let change = KeyspaceInspector.Change(whole.keyValue)
+            let value: Bytes? = whole.isDelete ? nil : whole.keyValue.value
+            let kind = whole.isDelete ? "delete" : "put"
             let lease = change.lease == 0 ? "" : "  (lease \(change.lease))"
             let details =
-                change.isDelete
+                whole.isDelete
                 ? ""
                 : "\(change.version)".number(9)
                     + Output.size(Int64(change.valueBytes)).number(10) + lease
+            let json: JSON = [
+                "revision": .integer(change.revision), "change": .string(kind),
+                "createRevision": .integer(change.createRevision),
+                "version": .integer(change.version), "lease": .integer(change.lease),
+                "valueBytes": .integer(Int64(change.valueBytes)),
+            ]
+            let content = value.flatMap { values?.shown($0, at: key, revision: change.revision) }
             output.line(
                 "\(change.revision)".number(8) + "  " + kind.column(6) + details,
-                [
-                    "revision": .integer(change.revision), "change": .string(kind),
-                    "createRevision": .integer(change.createRevision),
-                    "version": .integer(change.version), "lease": .integer(change.lease),
-                    "valueBytes": .integer(Int64(change.valueBytes)),
-                ])
+                content?.added(to: json) ?? json)
+            output.details(changedFields(previous, value) ?? content?.lines ?? [])
+            previous = value
         }
+    }
+
+    /// Nil unless both are objects.
+    private func changedFields(_ old: Bytes?, _ new: Bytes?) -> [String]? {
+        guard let values, let old, let new else { return nil }
+        let difference = ValueDifference(
+            before: values.plain(old, at: key, revision: 0),
+            after: values.plain(new, at: key, revision: 0),
+            isSecret: values.hides(old, at: key) || values.hides(new, at: key))
+        return difference.before.object == nil || difference.after.object == nil
+            ? nil : difference.lines
     }
 }

@@ -19,8 +19,10 @@ struct KeysReport {
     private let source: Source
     private let prefix: Bytes
     private let limit: Int
+    private let revision: Int64
 
-    init(_ source: Source, prefix: Bytes, limit: Int) {
+    init(_ source: Source, prefix: Bytes, limit: Int, revision: Int64 = 0) {
+        self.revision = revision
         self.source = source
         self.prefix = prefix
         self.limit = limit
@@ -44,16 +46,18 @@ struct KeysReport {
                 places[prefix] = place
                 groups.append(Group(prefix: prefix))
             }
+            guard revision == 0 || change.revision <= revision else { return }
             groups[place].changes += 1
             groups[place].changeBytes += Int64(change.valueBytes)
         }
-        try source.keys(.all) { change in
+        try source.keys(.all, revision: revision) { change in
             // No place: the first of its prefix was made since the walk above.
             guard let place = places[Self.group(of: change.key)] else { return }
             groups[place].keys += 1
             groups[place].valueBytes += Int64(change.valueBytes)
             groups[place].bytes += Int64(change.key.count + change.valueBytes)
         }
+        groups.removeAll { $0.changes == 0 && $0.keys == 0 }
         groups.sort { isOrderedBefore($0.prefix, $1.prefix) }
         func name(_ prefix: Bytes) -> String { prefix.isEmpty ? "(others)" : prefix.readable }
         let width = groups.map { name($0.prefix).count }.max() ?? 0
@@ -79,7 +83,7 @@ struct KeysReport {
     private func writeKeys(to output: Output) throws {
         if !output.isJSON { output.write(Bytes("REVISION  VERSION      SIZE  KEY".utf8)) }
         var shown = 0
-        try source.keys(.prefix(prefix)) { change in
+        try source.keys(.prefix(prefix), revision: revision) { change in
             shown += 1
             guard shown <= limit else { return }
             let lease = change.lease == 0 ? "" : "  (lease \(change.lease))"

@@ -1,6 +1,7 @@
 import Backup
 import Basics
 import Documents
+import EtcdAPI
 import Keyspace
 import Raft
 import WriteAheadLog
@@ -18,8 +19,11 @@ struct LogReport {
 
     private let place: Place
     private let filter: Filter
+    /// Nil leaves them out.
+    private let values: ValueReader?
 
-    init(_ place: Place, _ filter: Filter) {
+    init(_ place: Place, _ filter: Filter, values: ValueReader?) {
+        self.values = values
         self.place = place
         self.filter = filter
     }
@@ -32,46 +36,70 @@ struct LogReport {
             output.write(Bytes("   INDEX    TERM  \(time)     SIZE  WHAT".utf8))
         }
         var shown = 0
-        for entry in entries where filter.range.contains(entry.index) {
-            let described = Described(entry)
-            guard filter.term.map({ $0 == entry.term }) ?? true,
+        for described in entries {
+            guard filter.term.map({ $0 == described.term }) ?? true,
                 filter.type.map({ $0 == described.type }) ?? true,
                 filter.key.map({ described.touches($0) }) ?? true
             else { continue }
             shown += 1
             if shown > filter.limit { break }
-            let time =
-                described.milliseconds == 0
-                ? "-" : WallTime.text(milliseconds: described.milliseconds)
-            let committed = entry.index <= commit
-            output.line(
-                "\(entry.index)".number(8) + "\(entry.term)".number(8) + "  " + time.column(24)
-                    + Output.size(Int64(entry.payload.count)).number(9)
-                    + "  \(described.text)\(committed ? "" : "  (not known to be committed)")",
-                [
-                    "index": .integer(Int64(entry.index)), "term": .integer(Int64(entry.term)),
-                    "type": .string(described.type),
-                    "milliseconds": .integer(Int64(described.milliseconds)),
-                    "bytes": .integer(Int64(entry.payload.count)),
-                    "committed": .bool(committed), "what": .string(described.text),
-                ])
+            write(described, isCommitted: described.index <= commit, to: output)
         }
         return isDamaged
     }
 
-    private func entries() throws -> (entries: [Entry], commit: UInt64, isDamaged: Bool) {
+    private func write(_ entry: Described, isCommitted: Bool, to output: Output) {
+        let time = entry.milliseconds == 0 ? "-" : WallTime.text(milliseconds: entry.milliseconds)
+        let puts: [(key: String, content: Content)] = entry.writes.compactMap { range, value in
+            guard let values, let value, filter.key ?? range.start == range.start else {
+                return nil
+            }
+            return (range.start.readable, values.shown(value, at: range.start, revision: 0))
+        }
+        var json: JSON = [
+            "index": .unsigned(entry.index), "term": .unsigned(entry.term),
+            "type": .string(entry.type), "milliseconds": .unsigned(entry.milliseconds),
+            "bytes": .integer(Int64(entry.bytes)), "committed": .bool(isCommitted),
+            "what": .string(entry.text),
+        ]
+        if values != nil {
+            json["puts"] = .array(puts.map { $0.content.added(to: ["key": .string($0.key)]) })
+        }
+        output.line(
+            "\(entry.index)".number(8) + "\(entry.term)".number(8) + "  " + time.column(24)
+                + Output.size(Int64(entry.bytes)).number(9)
+                + "  \(entry.text)\(isCommitted ? "" : "  (not known to be committed)")", json)
+        for (key, content) in puts where !output.isJSON {
+            let lines: [String] = content.object.map { [$0.description] } ?? content.lines
+            output.details(
+                lines.count == 1 ? ["\(key): \(lines[0])"] : ["\(key):"] + lines.map { "  " + $0 })
+        }
+    }
+
+    /// Those of the filter's range, each decoded when its turn has come.
+    private func entries() throws -> (AnySequence<Described>, commit: UInt64, isDamaged: Bool) {
+        func described(_ entries: [Entry]) -> AnySequence<Described> {
+            AnySequence(
+                entries.filter { filter.range.contains($0.index) }.lazy.map { Described($0) })
+        }
         switch place.kind {
+        case .etcdDirectory:
+            let log = try EtcdEntries(folder: place.etcdLogPath)
+            for damage in log.damage { Output.complain("martlet-dump: \(damage)") }
+            let wanted: [EtcdEntries.Entry] = log.entries.filter { filter.range.contains($0.index) }
+            return (AnySequence(wanted.lazy.map { Described($0) }), log.commit, !log.damage.isEmpty)
         case .replica:
             let log = try ReplicaLog.survey(place.path + "/log")
             for place in log.damage {
                 Output.complain("martlet-dump: \(place.error); it held \(place.held)")
             }
             let commit = max(log.hardState.commit, log.mark.index)
-            return (log.entries, commit, !log.damage.isEmpty)
+            return (described(log.entries), commit, !log.damage.isEmpty)
         case .archive, .folder:
             let (entries, isDamaged) = try archived()
-            return (entries, .max, isDamaged)
-        case .keyspace, .snapshot: throw DumpError("\(place.path) holds no log")
+            return (described(entries), .max, isDamaged)
+        case .keyspace, .snapshot, .backup, .etcdDatabase:
+            throw DumpError("\(place.path) holds no log")
         }
     }
 
@@ -112,58 +140,6 @@ extension LogScan.DamagedPlace {
         case after + 1: "no entry: votes and marks"
         case after + 2: "entry \(after + 1)"
         default: "entries \(after + 1) to \(until - 1)"
-        }
-    }
-}
-
-/// An entry in words.
-private struct Described {
-    var type: String
-    var text: String
-    var milliseconds: UInt64 = 0
-    private var command: Command?
-
-    init(_ entry: Entry) {
-        guard entry.kind == .normal else {
-            type = "membership"
-            text = CommandText.describe(membership: entry.payload)
-            return
-        }
-        milliseconds = Command.milliseconds(of: entry.payload)
-        do throws(DecodingFailure) {
-            let command = try Command(decoding: entry.payload)
-            self.command = command
-            type = CommandText.type(command)
-            text = CommandText.describe(command)
-        } catch {
-            type = "damaged"
-            text = "payload that does not decode: \(error)"
-        }
-    }
-
-    /// Whether the entry writes this key, or a range that holds it.
-    func touches(_ key: Bytes) -> Bool {
-        switch command?.unstamped {
-        case .transaction(let request): Self.touches(request, key)
-        case .commit(let request):
-            request.mutations.contains { mutation in
-                switch mutation {
-                case .put(let other, _, _): other == key
-                case .delete(let other): other == key
-                }
-            }
-        default: false
-        }
-    }
-
-    private static func touches(_ request: TransactionRequest, _ key: Bytes) -> Bool {
-        (request.success + request.failure).contains { operation in
-            switch operation {
-            case .put(let put): put.key == key
-            case .deleteRange(let delete): delete.range.contains(key)
-            case .range: false
-            case .transaction(let nested): touches(nested, key)
-            }
         }
     }
 }

@@ -17,8 +17,8 @@ struct RepairReport {
     }
 
     func write(to output: Output) throws {
-        if place.kind == .archive || place.kind == .folder {
-            throw DumpError("repair is for a replica or a snapshot file")
+        guard place.canBeSalvaged else {
+            throw DumpError("repair is for a replica or a snapshot file of Martlet, or a backup")
         }
         guard isAgreed else {
             throw DumpError(
@@ -31,7 +31,12 @@ struct RepairReport {
                 "\(target) must be a new folder: \(unsafe String(cString: strerror(errno)))")
         }
         let path = target + "/repaired.snapshot"
+        // It stays only if something was saved in it.
+        defer { unsafe rmdir(target) }
         let salvage = try place.salvage(to: path) { damage in write(damage, to: output) }
+        if place.kind == .backup {
+            Output.complain("martlet-dump: only the store is saved, without keys and volumes")
+        }
         try SnapshotFile.restore(path, into: target + "/keyspace")
         for lost in salvage.lost { write(lost, to: output) }
         for lost in salvage.lostLeases {
@@ -43,7 +48,7 @@ struct RepairReport {
                 ])
         }
         write(salvage.auth, to: output)
-        let isSnapshot = place.kind == .snapshot
+        let isSnapshot = place.kind == .snapshot || place.kind == .backup
         let counts =
             isSnapshot
             ? """

@@ -1,5 +1,6 @@
 import Backup
 import Basics
+import Bolt
 import Documents
 import Keyspace
 import Raft
@@ -15,11 +16,13 @@ struct StatReport {
 
     /// Answers whether log or snapshots are damaged; of the keyspace `source` knows.
     func write(to output: Output) throws -> Bool {
-        if let header = source.snapshot {
-            write(header, source.path, to: output)
+        if isUnpacked {
+            let isDamaged: Bool = try source.place.kind == .backup && writeBackup(to: output)
+            if let header = source.snapshot { write(header, source.path, to: output) }
+            if let etcd = source.etcd { try write(etcd, to: output) }
             try writeKeyspace(to: output)
             try KeysReport(source, prefix: [], limit: .max).writeGroups(to: output)
-            return false
+            return isDamaged
         }
         // Log and snapshots are worth seeing when the keyspace does not open.
         var damage: (any Error)?
@@ -52,12 +55,63 @@ struct StatReport {
         return isDamaged
     }
 
+    private var isUnpacked: Bool { ![.replica, .keyspace].contains(source.place.kind) }
+
+    /// Names the members, and never shows their content. Returns whether the file is damaged.
+    private func writeBackup(to output: Output) throws -> Bool {
+        let reader = try BackupReader(source.place.file)
+        let header: BackupFile.Header = reader.header
+        let made: String = WallTime.text(milliseconds: header.createdMilliseconds)
+        output.line(
+            "backup    \(source.path), made \(made)"
+                + (header.server.isEmpty ? "" : " by \(header.server.printable)"),
+            [
+                "part": "backup", "path": .string(source.path), "server": .string(header.server),
+                "createdMilliseconds": .unsigned(header.createdMilliseconds),
+            ])
+        do {
+            while let member = try reader.nextMember() {
+                var bytes: Int64 = 0
+                do {
+                    while let piece = try reader.nextPiece() { bytes += Int64(piece.count) }
+                } catch is BackupFile.Withdrawal {
+                    continue
+                }
+                output.line(
+                    Output.size(bytes).number(12) + "      \(member.name.printable)",
+                    [
+                        "part": "backupMember", "name": .string(member.name),
+                        "bytes": .integer(bytes),
+                    ])
+            }
+            return false
+        } catch {
+            Output.complain("martlet-dump: \(source.place.text(of: error))")
+            return true
+        }
+    }
+
+    private func write(_ etcd: EtcdFile, to output: Output) throws {
+        let version: String? = try etcd.bucket("cluster")["clusterVersion"]?.readable
+        let bytes = Int64(etcd.reader.fileBytes)
+        output.line(
+            """
+            etcd      \(etcd.path)
+              cluster version \(version ?? "not stored")
+              file            \(Output.size(bytes)), \(etcd.hasHash ? "with" : "without") a hash
+            """,
+            [
+                "part": "etcd", "path": .string(etcd.path), "fileBytes": .integer(bytes),
+                "clusterVersion": version.map(JSON.string) ?? .null, "hasHash": .bool(etcd.hasHash),
+            ])
+    }
+
     private func writeKeyspace(to output: Output) throws {
         let summary = try source.summary()
         let state = summary.state
         let inUse = Output.size(summary.bytesInUse)
         let compaction = summary.isCompacting ? " (removal under way)" : ""
-        let place = source.snapshot == nil ? source.place.keyspacePath : "unpacked"
+        let place = isUnpacked ? "unpacked" : source.place.keyspacePath
         output.line(
             """
             keyspace  \(place)\(source.isDamaged ? ", what is intact" : "")
@@ -72,8 +126,8 @@ struct StatReport {
                 "part": "keyspace", "revision": .integer(state.revision),
                 "compactRevision": .integer(state.compactRevision),
                 "isCompacting": .bool(summary.isCompacting),
-                "appliedIndex": .integer(Int64(state.appliedIndex)),
-                "appliedTerm": .integer(Int64(state.appliedTerm)),
+                "appliedIndex": .unsigned(state.appliedIndex),
+                "appliedTerm": .unsigned(state.appliedTerm),
                 "keys": .integer(Int64(summary.keys)),
                 "leases": .integer(Int64(summary.leases)),
                 "fileBytes": .integer(summary.fileBytes),

@@ -26,13 +26,12 @@ struct ExportReport {
     let source: Source
     let prefix: Bytes
     let revision: Int64
-    let showsSecrets: Bool
+    let values: ValueReader
     let limit: Int
 
     func write(to output: Output) throws {
         var hidden = 0
         var shown = 0
-        let secrets = Bytes("/registry/secrets/".utf8)
         let range = prefix.isEmpty ? KeyRange.all : .prefix(prefix)
         _ = try source.values(range, revision: revision) { keyValue in
             shown += 1
@@ -44,7 +43,7 @@ struct ExportReport {
                 "version": .integer(keyValue.version),
             ]
             if keyValue.lease != 0 { json["lease"] = .integer(keyValue.lease) }
-            if keyValue.key.hasPrefix(secrets), !showsSecrets {
+            if values.hides(keyValue.value, at: keyValue.key) {
                 hidden += 1
                 json["hidden"] = .bool(true)
             } else {

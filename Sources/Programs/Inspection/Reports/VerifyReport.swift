@@ -1,8 +1,10 @@
 import Backup
 import Basics
 import Documents
+import EtcdAPI
 import Keyspace
 import Raft
+import Recovery
 import WriteAheadLog
 
 /// `verify`: every checksum of everything that PATH holds. Answers the exit code: 0 clean, 1
@@ -12,8 +14,15 @@ struct VerifyReport {
     private let output: Output
     private var damaged = 0
     private var unreadable = 0
+    private let identity: String?
+    /// Of etcd's database; nil checks it if there is one.
+    var checksHash: Bool?
+    private(set) var problems: [String] = []
+    /// Of the states that were read, the one with the highest revision.
+    private(set) var newest: (revision: Int64, keys: UInt64)?
 
-    init(_ place: Place, to output: Output) {
+    init(_ place: Place, identity: String?, to output: Output) {
+        self.identity = identity
         self.place = place
         self.output = output
     }
@@ -23,15 +32,20 @@ struct VerifyReport {
         case .snapshot: snapshot(place.path)
         case .archive: archive(place.path)
         case .keyspace: keyspace(place.path)
+        case .backup: backup(place.path)
+        case .etcdDatabase, .etcdDirectory: etcd()
         case .replica:
-            if Source.exists(place.path + "/keyspace") { keyspace(place.path + "/keyspace") }
-            if Source.exists(place.path + "/log") { log(place.path + "/log") }
-            for path in Source.files(in: place.path + "/snapshots", suffix: ".snapshot") {
-                snapshot(path)
+            for replica in place.replicas.isEmpty ? [place.path] : place.replicas {
+                if Source.exists(replica + "/keyspace") { keyspace(replica) }
+                if Source.exists(replica + "/log") { log(replica + "/log") }
+                for path in Source.files(in: replica + "/snapshots", suffix: ".snapshot") {
+                    snapshot(path)
+                }
             }
         case .folder:
             for path in Source.files(in: place.path, suffix: ".snapshot") { snapshot(path) }
             for path in Source.files(in: place.path, suffix: ".entries") { archive(path) }
+            for path in place.backups { backup(path) }
             gaps(place.path)
         }
         let verdict =
@@ -51,8 +65,10 @@ struct VerifyReport {
     ) {
         damaged += 1
         let place = offset.map { " at byte \($0)" } ?? ""
+        let problem: String = reason.hasPrefix(file) ? reason : "\(file)\(place): \(reason)"
+        problems.append(problem)
         output.line(
-            "damage    \(file)\(place): \(reason); held \(held)",
+            "damage    \(problem); held \(held)",
             [
                 "part": "damage", "file": .string(file),
                 "offset": offset.map { .integer(Int64($0)) } ?? .null, "reason": .string(reason),
@@ -62,17 +78,20 @@ struct VerifyReport {
 
     private mutating func unreadable(_ error: any Error) {
         unreadable += 1
+        problems.append("\(error)")
         output.line(
             "unreadable  \(error)", ["part": "unreadable", "reason": .string("\(error)")])
     }
 
     private mutating func keyspace(_ path: String) {
         do {
-            let scan = try KeyspaceScan(directory: path)
-            let findings = try scan.verify()
+            let place = try Place(path)
+            let findings = try place.withKeyspace { try KeyspaceScan(directory: $0).verify() }
+            if let state = findings.state { note(state.revision, keys: UInt64(findings.keys)) }
             for one in findings.damage {
                 damage(
-                    one.offset == nil ? "\(scan.path), table \(one.table)" : scan.path, one.offset,
+                    one.offset == nil ? "\(place.file), table \(one.table)" : place.file,
+                    one.offset,
                     one.reason, held: one.held)
             }
             for lost in findings.lost where !lost.isDelete && lost.isCurrent {
@@ -85,11 +104,11 @@ struct VerifyReport {
             }
             output.line(
                 """
-                keyspace  \(scan.path): \(findings.keys) keys, \(findings.records) changes, \
+                keyspace  \(place.file): \(findings.keys) keys, \(findings.records) changes, \
                 \(findings.leases) leases
                 """,
                 [
-                    "part": "keyspace", "path": .string(scan.path),
+                    "part": "keyspace", "path": .string(place.file),
                     "keys": .integer(Int64(findings.keys)),
                     "changes": .integer(Int64(findings.records)),
                     "leases": .integer(Int64(findings.leases)),
@@ -106,12 +125,7 @@ struct VerifyReport {
                 damage(
                     place.error.file, place.error.offset, place.error.reason, held: place.held)
             }
-            output.line(
-                "log       \(path): \(log.entries.count) entries",
-                [
-                    "part": "log", "path": .string(path),
-                    "entries": .integer(Int64(log.entries.count)),
-                ])
+            write(log: path, entries: log.entries.count)
         } catch {
             unreadable(error)
         }
@@ -125,7 +139,10 @@ struct VerifyReport {
             }
             if survey.damage.isEmpty {
                 // Everything once more, with the hash over all.
-                do throws(KeyspaceError) { try SnapshotFile.verify(path) } catch {
+                do throws(KeyspaceError) {
+                    let header: SnapshotHeader = try SnapshotFile.verify(path)
+                    note(header.revision, keys: header.keys)
+                } catch {
                     guard Source.exists(path) else { return }
                     damage(path, nil, error.message, held: "a whole snapshot")
                 }
@@ -141,6 +158,81 @@ struct VerifyReport {
             // A live replica may have removed it since it was listed.
             if Source.exists(path) { unreadable(error) }
         }
+    }
+
+    private mutating func note(_ revision: Int64, keys: UInt64) {
+        if revision >= newest?.revision ?? 0 { newest = (revision, keys) }
+    }
+
+    private mutating func backup(_ path: String) {
+        do {
+            try Place(path).decrypted(with: identity) { try backup($0) }
+        } catch {
+            if Source.exists(path) { unreadable(error) }
+        }
+    }
+
+    /// Throws if it is no backup, or one of a newer format.
+    private mutating func backup(_ place: Place) throws {
+        do {
+            _ = try ChunkedReader(place.file, BackupFile.kind)
+            let report = try BackupReport.verifying(place.file)
+            let search: SnapshotSearch = try place.search()
+            try search.changes(in: .key([]), upTo: 0) { _ in }
+            note(search.header.revision, keys: search.header.keys)
+            output.line(
+                "backup    \(place.path): \(report.summary)",
+                [
+                    "part": "backup", "path": .string(place.path),
+                    "revision": .integer(search.header.revision),
+                    "isComplete": .bool(report.isComplete),
+                ])
+            guard !report.isComplete else { return }
+            Output.complain(
+                "note: \(place.path) is intact but incomplete; see `martlet backup verify`"
+            )
+        } catch let error as KeyspaceError where !error.isDamage {
+            throw error
+        } catch {
+            damage(place.path, nil, place.text(of: error), held: "a part of the backup")
+        }
+    }
+
+    private mutating func etcd() {
+        do { try EtcdFile.requireStopped(place.file) } catch { return unreadable(error) }
+        do {
+            let file = try EtcdFile(place.file)
+            let isHashed: Bool = checksHash ?? file.hasHash
+            if isHashed { try EtcdDatabase.checkHash(file.path) }
+            _ = try file.pageUsage()
+            let summary: KeyspaceInspector.Summary = try file.unpack().summary()
+            note(summary.state.revision, keys: UInt64(summary.keys))
+            output.line(
+                "etcd      \(file.path): \(summary.keys) keys, \(summary.leases) leases"
+                    + (isHashed ? "" : "; without a hash, only its structure is checked"),
+                [
+                    "part": "etcd", "path": .string(file.path), "hasHash": .bool(isHashed),
+                    "keys": .integer(Int64(summary.keys)),
+                ])
+        } catch let error as TemporaryFolder.Unusable {
+            unreadable(error)
+        } catch {
+            damage(place.file, nil, "\(error)", held: "a part of the database")
+        }
+        guard place.kind == .etcdDirectory else { return }
+        do {
+            let log = try EtcdEntries(folder: place.etcdLogPath)
+            for one in log.damage { damage(place.etcdLogPath, nil, one, held: "entries") }
+            write(log: place.etcdLogPath, entries: log.entries.count)
+        } catch {
+            unreadable(error)
+        }
+    }
+
+    private func write(log path: String, entries: Int) {
+        output.line(
+            "log       \(path): \(entries) entries",
+            ["part": "log", "path": .string(path), "entries": .integer(Int64(entries))])
     }
 
     /// Between the archives of a folder.

@@ -34,6 +34,7 @@ enum CommandText {
     static let types = [
         "transaction", "commit", "compact", "lease-grant", "lease-revoke", "lease-checkpoint",
         "membership", "alarm", "hash-check", "hash-report", "auth", "nothing", "damaged",
+        "other",
     ]
 
     /// A membership change.
@@ -149,7 +150,7 @@ enum CommandText {
         return "\(describe(compare.range)) \(target)"
     }
 
-    private static func describe(_ range: KeyRange) -> String {
+    static func describe(_ range: KeyRange) -> String {
         switch range.end {
         case .single: range.start.readable
         case .before(let end): "[\(range.start.readable), \(end.readable))"

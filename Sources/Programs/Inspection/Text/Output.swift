@@ -1,19 +1,46 @@
 import Basics
 import Documents
 import Glibc
+import Host
 
 /// Lines on standard output, buffered; as text or as JSON documents.
 final class Output {
     let isJSON: Bool
     private var buffer: Bytes = []
+    private let sink: (Bytes) -> Void
 
-    init(isJSON: Bool) {
+    init(isJSON: Bool, sink: @escaping (Bytes) -> Void = Output.print) {
         self.isJSON = isJSON
+        self.sink = sink
     }
 
     /// The same fact for people and for programs.
     func line(_ text: @autoclosure () -> String, _ json: @autoclosure () -> JSON) {
         write(isJSON ? json().bytes() : Bytes(text().utf8))
+    }
+
+    /// For programs only.
+    func document(_ json: JSON) {
+        if isJSON { write(json.bytes()) }
+    }
+
+    /// For people only: what belongs to the line before.
+    func details(_ lines: @autoclosure () -> [String]) {
+        if !isJSON { write(lines: lines(), indent: "    ") }
+    }
+
+    /// For people only. The first row has the headings.
+    func table(_ rows: [[String]]) {
+        guard !isJSON else { return }
+        let cells: [[String]] = rows.map { $0.map(\.printable) }
+        let widths: [Int] = cells[0].indices.dropLast().map { column in
+            cells.reduce(0) { max($0, $1[column].count + 2) }
+        }
+        write(lines: cells.map { zip($0, widths + [0]).map { $0.column($1) }.joined() })
+    }
+
+    func write(lines: [String], indent: String = "") {
+        for line in lines { write(Bytes((indent + line).utf8)) }
     }
 
     func write(_ bytes: Bytes) {
@@ -23,6 +50,18 @@ final class Output {
     }
 
     func flush() {
+        sink(buffer)
+        buffer = []
+    }
+
+    /// Ends the process if standard output takes no more.
+    private static func print(_ bytes: Bytes) {
+        var buffer: Bytes = bytes
+        // Keys and JSON may still have control characters beyond ASCII, which begin with this byte.
+        if isatty(STDOUT_FILENO) == 1, bytes.contains(0xc2) {
+            let lines: [String] = String(decoding: bytes, as: UTF8.self).lines
+            buffer = lines.flatMap { ($0.printable + "\n").utf8 }
+        }
         var offset = 0
         while offset < buffer.count {
             let count = unsafe buffer.withUnsafeBytes { raw in
@@ -31,10 +70,13 @@ final class Output {
                     raw.count - offset)
             }
             // Nobody reads any more: the pipe of a `head`, for example.
-            if count < 0 { exit(0) }
-            offset += count
+            if count < 0, errno == EPIPE { exit(128 + SIGPIPE) }
+            if count < 0, errno != EINTR {
+                complain("martlet-dump: cannot write the output: \(errnoText(errno))")
+                exit(2)
+            }
+            offset += max(0, count)
         }
-        buffer = []
     }
 
     static func complain(_ text: String) {

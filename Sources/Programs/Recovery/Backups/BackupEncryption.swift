@@ -1,4 +1,4 @@
-import Basics
+package import Basics
 import Disks
 import Glibc
 import Host
@@ -6,8 +6,8 @@ import Settings
 import Supervisor
 
 /// Encrypts and decrypts files with the program `age`. All calls block.
-enum BackupEncryption {
-    static func isEncrypted(beginning: Bytes) -> Bool {
+package enum BackupEncryption {
+    package static func isEncrypted(beginning: Bytes) -> Bool {
         beginning.starts(with: "age-encryption.org/".utf8)
     }
 
@@ -28,7 +28,7 @@ enum BackupEncryption {
 
     /// Decrypts into a file without a name in `TMPDIR`, which goes with the process however that
     /// ends. The error has exit code 2 if there is no room for it.
-    static func withPlaintext<Value>(
+    package static func withPlaintext<Value>(
         of file: String, identity: String, host: String?, _ body: (String) throws -> Value
     ) throws -> Value {
         let given: String = unsafe getenv("TMPDIR").map { unsafe String(cString: $0) } ?? ""

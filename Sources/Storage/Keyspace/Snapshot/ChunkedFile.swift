@@ -5,6 +5,9 @@ import Host
 /// A kind of chunked file, and the numbers that all kinds share;
 /// docs/internals/formats/snapshot.md.
 public struct ChunkedFile: Sendable {
+    /// Gives the bytes of a file that lies within another, and nil at its end.
+    public typealias Pieces = () throws(KeyspaceError) -> Bytes?
+
     /// Eight bytes that such a file begins with.
     public var magic: Bytes
     /// Format versions that are read; the last of them is written.

@@ -22,8 +22,11 @@ public final class ChunkedReader {
     public var offset: UInt64 { file.offset }
     public var fileBytes: UInt64 { file.size }
 
-    public init(_ path: String, _ kind: ChunkedFile) throws(KeyspaceError) {
-        let file = try InputFile(path)
+    /// Reads and checks the header. With `pieces`, `path` is only the name in errors.
+    public init(
+        _ path: String, _ kind: ChunkedFile, pieces: ChunkedFile.Pieces? = nil
+    ) throws(KeyspaceError) {
+        let file = try InputFile(path, pieces: pieces)
         guard try !file.isAtEnd() else {
             throw KeyspaceError(.badSnapshot, "\(path) at byte 0: the file is empty")
         }

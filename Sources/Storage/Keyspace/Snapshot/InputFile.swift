@@ -13,8 +13,16 @@ final class InputFile {
     /// Bytes handed out so far.
     private(set) var offset: UInt64 = 0
 
-    init(_ path: String) throws(KeyspaceError) {
+    private let pieces: ChunkedFile.Pieces?
+
+    /// With `pieces`, `path` is only a name, the size is 0, and there is no reading in parts.
+    init(_ path: String, pieces: ChunkedFile.Pieces? = nil) throws(KeyspaceError) {
         self.path = path
+        self.pieces = pieces
+        guard pieces == nil else {
+            (descriptor, size) = (-1, 0)
+            return
+        }
         descriptor = unsafe open(path, O_RDONLY | O_CLOEXEC)
         if descriptor < 0 { throw Files.failure("open", path) }
         var status = stat()
@@ -26,7 +34,7 @@ final class InputFile {
     }
 
     deinit {
-        close(descriptor)
+        if descriptor >= 0 { close(descriptor) }
     }
 
     /// Exactly `count` bytes; `what` names them when the file ends before.
@@ -77,6 +85,11 @@ final class InputFile {
     }
 
     private func fill() throws(KeyspaceError) {
+        if let pieces {
+            (buffer, used) = ([], 0)
+            while buffer.isEmpty, let piece = try pieces() { buffer = piece }
+            return
+        }
         var count = 0
         buffer = unsafe Bytes(unsafeUninitializedCapacity: 1 << 18) { room, filled in
             repeat {

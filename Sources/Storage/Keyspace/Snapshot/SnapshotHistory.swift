@@ -78,7 +78,7 @@ public final class SnapshotHistory {
 }
 
 extension SnapshotHistory.Change {
-    fileprivate init(_ whole: RecordAssembly.Whole) {
+    init(_ whole: RecordAssembly.Whole) {
         let header = whole.header
         var content = Bytes()
         content.reserveCapacity(header.contentBytes)

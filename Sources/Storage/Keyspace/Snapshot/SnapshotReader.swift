@@ -15,8 +15,8 @@ final class SnapshotReader: @unchecked Sendable {
     let chunks: ChunkedReader
     private let use: ExclusiveUse = ExclusiveUse()
 
-    init(_ path: String) throws(KeyspaceError) {
-        chunks = try ChunkedReader(path, SnapshotFormat.kind)
+    init(_ path: String, pieces: ChunkedFile.Pieces? = nil) throws(KeyspaceError) {
+        chunks = try ChunkedReader(path, SnapshotFormat.kind, pieces: pieces)
         (header, stored) = try SnapshotFormat.decodeFields(chunks.fields, path)
     }
 

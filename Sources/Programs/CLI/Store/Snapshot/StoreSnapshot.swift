@@ -3,6 +3,7 @@ import Backup
 import Basics
 import Documents
 import Host
+import Inspection
 import Keyspace
 import Objects
 import Recovery
@@ -93,13 +94,23 @@ struct StoreSnapshotStatus: ParsableCommand {
 
 struct StoreSnapshotVerify: ParsableCommand {
     static let configuration = CommandConfiguration(
-        commandName: "verify", abstract: "Check every byte of a snapshot file.",
+        commandName: "verify", abstract: "Check every byte of a file that can be restored.",
         discussion: "Exit codes: 0 valid, 1 damaged, 2 unreadable or not a snapshot.")
 
-    @Argument(help: "Snapshot file.") var file: String
+    @Argument(help: "A snapshot of Martlet or etcd, a backup, or a folder of snapshots or backups.")
+    var file: String
+    @Option(help: ArgumentHelp("The key that decrypts a backup.", valueName: "file"))
+    var backupIdentity: String?
+    @Flag(help: "Take a copy of etcd's member/snap/db, which has no hash.")
+    var skipHashCheck: Bool = false
 
     func run() throws {
         do {
+            if let verdict = try RestoreCheck.verdict(
+                on: file, identity: backupIdentity, needsHash: !skipHashCheck)
+            {
+                return print(verdict)
+            }
             let status = try snapshotStatus(file)
             print(
                 "\(file) is in order: revision \(status.header.revision),"
