@@ -140,6 +140,7 @@ IN_SENTENCES = {
     "tools/up --help": "test_1_flags",
     "martlet up": "test_0_up",
     "etcdctl auth enable": "test_3_etcdctl",
+    "martlet store status": "test_7_pull_the_plug",
     "etcdctl snapshot save": "test_5_snapshots_for_etcd",
     "etcdutl snapshot restore": "test_5_snapshots_for_etcd",
     "martlet server": "EtcdFlagsPageTests",

@@ -13,6 +13,12 @@ struct OneMember: StoreAdmin {
 
     let store: KeyspaceStore
     let promotions = Locked(0)
+    var problem: String?
+    var progress: String?
+
+    func survey(_ done: @escaping @Sendable (Result<MemberSurvey, StoreError>) -> Void) {
+        done(.success(MemberSurvey(own: MemberReport(), answers: [:])))
+    }
 
     func openSnapshot(
         _ form: SnapshotForm,
@@ -32,8 +38,11 @@ struct OneMember: StoreAdmin {
         done(.success(Bytes(repeating: 7, count: min(count, Int(rest)))))
     }
 
-    func openCopy(_ done: @escaping @Sendable (Result<OpenedSnapshot, StoreError>) -> Void) {
-        openSnapshot(.martlet, done)
+    func openCopy(
+        _ form: SnapshotForm,
+        _ done: @escaping @Sendable (Result<OpenedSnapshot, StoreError>) -> Void
+    ) {
+        openSnapshot(form, done)
     }
 
     func closeSnapshot(_ token: UInt64, _ done: @escaping @Sendable () -> Void) { done() }

@@ -26,6 +26,12 @@ public enum AdminService {
     public static let scrubPath = "/martlet.Admin/Scrub"
     /// As etcd's Range, from the copy of a member that may be out of service.
     public static let readCopyPath: String = "/martlet.Admin/ReadCopy"
+    /// Answers a `MemberSurvey`, to whoever may list the members.
+    public static let surveyPath: String = "/martlet.Admin/Survey"
+    /// Answers why the member is out of service, or nothing. As `/readyz`, it needs no user.
+    public static let problemPath: String = "/martlet.Admin/Problem"
+    /// Metadata with which etcd's Snapshot call is refused if no quorum confirms the state.
+    public static let needsQuorumHeader: String = "martlet-needs-quorum"
     public static let changeMembersPath = "/martlet.Admin/ChangeMembers"
     public static let transferLeadershipPath = "/martlet.Admin/TransferLeadership"
 
@@ -33,6 +39,11 @@ public enum AdminService {
         on router: inout GRPCRouter, admin: any StoreAdmin, _ access: AccessControl
     ) {
         registerSnapshots(on: &router, admin: admin, access)
+        router.unary(empty: problemPath) { _, reply in reply(Bytes((admin.problem ?? "").utf8)) }
+        router.unary(empty: surveyPath) { context, reply in
+            if let error = access.refusalOfAnybody(context) { return reply(GRPCStatus(error)) }
+            admin.survey { result in reply(result) { $0.encoded() } }
+        }
         router.unary(empty: scrubPath, rootOf: access) { _, reply in
             admin.scrub { result in reply(result) { Bytes($0.utf8) } }
         }
@@ -90,7 +101,7 @@ public enum AdminService {
             admin.openSnapshot(.martlet) { result in reply(result) { encoded($0) } }
         }
         router.unary(empty: openCopyPath, rootOf: access) { _, reply in
-            admin.openCopy { result in reply(result) { encoded($0) } }
+            admin.openCopy(.martlet) { result in reply(result) { encoded($0) } }
         }
         router.unary(readSnapshotPath, rootOf: access) { request, _, reply in
             do throws(DecodingFailure) {

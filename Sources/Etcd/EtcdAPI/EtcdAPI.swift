@@ -82,6 +82,7 @@ public enum EtcdAPI {
         if let auth {
             AuthService(auth: auth, access: access, headers: headers).register(on: &router)
         }
-        return EtcdPort(router: router, store: store, counts: counts, metrics: metrics)
+        return EtcdPort(
+            router: router, store: store, admin: admin, counts: counts, metrics: metrics)
     }
 }

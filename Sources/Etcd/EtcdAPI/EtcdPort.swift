@@ -1,5 +1,6 @@
 import Basics
 public import HTTP
+import LocalStore
 import NIOCore
 import Store
 
@@ -7,6 +8,7 @@ import Store
 public struct EtcdPort: HTTPHandler {
     private let router: GRPCRouter
     private let store: any Store
+    private let admin: (any StoreAdmin)?
     private let counts: EtcdPortMetrics
     private let metrics: [any MetricSource]
     /// Whether clients are served, or only those who look after the server.
@@ -14,11 +16,12 @@ public struct EtcdPort: HTTPHandler {
 
     /// - Parameter metrics: What `/metrics` shows beside the port's own counts.
     init(
-        router: GRPCRouter, store: any Store, counts: EtcdPortMetrics,
+        router: GRPCRouter, store: any Store, admin: (any StoreAdmin)?, counts: EtcdPortMetrics,
         metrics: [any MetricSource]
     ) {
         self.router = router
         self.store = store
+        self.admin = admin
         self.counts = counts
         self.metrics = metrics
     }
@@ -51,7 +54,9 @@ public struct EtcdPort: HTTPHandler {
             answer(stream, 405, "text/plain", "Method Not Allowed\n")
             return DroppingReceiver(stream)
         }
-        let pages = HealthPages(store: store, counts: counts)
+        let pages = HealthPages(
+            store: store, admin: admin, counts: counts,
+            isLiveness: HealthPages.asksForLiveness(head))
         if let checks = pages.checks(of: head.path) {
             pages.run(checks, head, stream)
             return DroppingReceiver(stream)
@@ -108,7 +113,7 @@ public struct EtcdPort: HTTPHandler {
 }
 
 /// Takes a body that nobody reads.
-private final class DroppingReceiver: HTTPRequestReceiver {
+final class DroppingReceiver: HTTPRequestReceiver {
     private let stream: any HTTPServerStream
 
     init(_ stream: any HTTPServerStream) {

@@ -1,6 +1,7 @@
 import Basics
 import Documents
 import HTTP
+import LocalStore
 import NIOCore
 import Store
 
@@ -16,7 +17,17 @@ struct HealthPages: Sendable {
     }
 
     let store: any Store
+    let admin: (any StoreAdmin)?
     let counts: EtcdPortMetrics
+    let isLiveness: Bool
+
+    /// Whether a failure of this page gets the process killed, as with kubeadm's liveness probes.
+    static func asksForLiveness(_ head: HTTPRequestHead) -> Bool {
+        guard head.path == "/health" else {
+            return head.path.split(separator: "/").first == "livez"
+        }
+        return head.query.split(separator: "&").contains("serializable=true")
+    }
 
     /// `?exclude=NOSPACE` passes over an alarm, `?serializable=true` asks only this replica.
     func health(_ head: HTTPRequestHead, _ stream: any HTTPServerStream) {
@@ -33,6 +44,9 @@ struct HealthPages: Sendable {
             {
                 let name = alarm.kind == .noSpace ? "NOSPACE" : "CORRUPT"
                 if !excluded.contains(name) { return tell(stream, failure: "ALARM \(name)") }
+            }
+            if !isSerializable, let progress = admin?.progress {
+                return tell(stream, failure: progress)
             }
             if !isSerializable, status.leaderID == 0 {
                 return tell(stream, failure: "RAFT NO LEADER")
@@ -122,12 +136,22 @@ struct HealthPages: Sendable {
     private func read(
         isSerializable: Bool, _ done: @escaping @Sendable (StoreError?) -> Void
     ) {
+        // The read would only wait until its deadline.
+        if !isSerializable, let progress = admin?.progress {
+            return done(StoreError(.unavailable, progress))
+        }
         var request = RangeRequest(.key(Array("health".utf8)), limit: 1)
         request.isSerializable = isSerializable
         store.range(request) { result in
             guard case .failure(let error) = result else { return done(nil) }
             // Liveness probes ask so, and a restart brings no quorum back.
-            done(isSerializable && error == .outOfService ? nil : error)
+            if isSerializable, error == .outOfService { return done(nil) }
+            // Without a keyspace it waits for a snapshot, which a restart would interrupt.
+            if isLiveness, error == .noLeader { return done(nil) }
+            guard error == .outOfService || error == .noLeader, let problem = admin?.problem else {
+                return done(error)
+            }
+            done(StoreError(error.code, "martlet: this member is out of service: \(problem)"))
         }
     }
 

@@ -23,6 +23,11 @@ package struct ClusterHealth {
         package let detail: String
     }
 
+    /// A replica's own reason for giving no status.
+    private struct Refusal: Error, CustomStringConvertible {
+        let description: String
+    }
+
     private let directory: DataDirectory
     private let layout: ClusterLayout
     private let host: HostSettings?
@@ -126,6 +131,8 @@ package struct ClusterHealth {
                 if status.leaderID == 0 { problems.append("\(name) has no leader") }
                 if status.isLearner { problems.append("\(name) does not vote yet") }
                 problems += status.alarms.map { "\($0)" }.filter { !problems.contains($0) }
+            } catch let refusal as Refusal {
+                problems.append("\(name): \(refusal)")
             } catch {
                 problems.append("\(name) does not answer")
             }
@@ -158,7 +165,12 @@ package struct ClusterHealth {
             tls: try OwnerCertificate.tls(directory) ?? store.tls(),
             group: MultiThreadedEventLoopGroup.singleton)
         defer { channel.close() }
-        return try await RemoteStore(channel: channel, timeoutMilliseconds: 5_000).status()
+        do {
+            return try await RemoteStore(channel: channel, timeoutMilliseconds: 5_000).status()
+        } catch {
+            guard error == .outOfService else { throw error }
+            throw Refusal(description: await channel.reason(for: .tryElsewhere))
+        }
     }
 
     private func api() async throws -> String {

@@ -25,6 +25,8 @@ public final class Keyspace: Sendable {
         /// Called once, on the thread that met it, when something stored turns out to be damaged.
         /// The keyspace has to be rebuilt; until then what is intact can be read.
         public var onDamage: @Sendable (KeyspaceError) -> Void = { _ in }
+        /// Called during a restore from a snapshot file, on any thread, with bytes of that file.
+        public var onRestore: (@Sendable (_ read: UInt64, _ total: UInt64) -> Void)?
         /// Counts what the keyspace does.
         public var metrics = KeyspaceMetrics()
         /// Memory that answers share with much else; nil: they take as much as they like.

@@ -2,16 +2,26 @@ public import Basics
 public import Keyspace
 public import ReplicaCore
 
-/// What only the store's root may ask of a replica, beside the etcd API.
+/// What the store's operator may ask of a replica, beside the etcd API.
 public protocol StoreAdmin: Sendable {
+    /// Why the replica does not serve current data; nil if it does.
+    var problem: String? { get }
+    /// How far a catch-up is; nil if none is under way.
+    var progress: String? { get }
+
+    /// Collects the reports of all members. It needs no quorum.
+    func survey(_ done: @escaping @Sendable (Result<MemberSurvey, StoreError>) -> Void)
+
     /// Makes a snapshot file with every write that was acknowledged before the call, and keeps it
     /// for a while to be read in pieces: whoever loses the connection goes on where it ended.
     func openSnapshot(
         _ form: SnapshotForm,
         _ done: @escaping @Sendable (Result<OpenedSnapshot, StoreError>) -> Void)
 
-    /// The same in Martlet's form, of the replica's copy, however old that is.
-    func openCopy(_ done: @escaping @Sendable (Result<OpenedSnapshot, StoreError>) -> Void)
+    /// The same of the replica's copy, however old that is.
+    func openCopy(
+        _ form: SnapshotForm,
+        _ done: @escaping @Sendable (Result<OpenedSnapshot, StoreError>) -> Void)
 
     /// Up to `count` bytes from `offset` on; none at the end. `notFound` when the snapshot is not
     /// kept any more.

@@ -8,6 +8,8 @@ public struct MemberProgress: Sendable, Hashable {
     public var state: State
     /// Heard of since the last check of the quorum.
     public var isActive: Bool
+    /// Heard of since the check before that.
+    public var isAround: Bool
     /// Appends with entries that left and are not acknowledged.
     public var appendsInFlight: Int
     /// Whether a learner lacks so little that it can become a voter.
@@ -18,6 +20,7 @@ public struct MemberProgress: Sendable, Hashable {
         match = progress.match
         next = progress.next
         isActive = progress.isActive
+        isAround = progress.isAround
         appendsInFlight = progress.inflight.count
         hasCaughtUp = progress.catchUp.hasCaughtUp(electionTicks: electionTicks)
         state =

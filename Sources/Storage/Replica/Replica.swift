@@ -18,6 +18,7 @@ public final class Replica: Sendable {
     private let readers: WorkerPool
     let scrubber: ScrubService
     private let lock: DirectoryLock
+    public let reporter: ReplicaReporter
 
     private init(
         _ configuration: ReplicaConfiguration, _ shared: ReplicaShared, _ thread: OSThread,
@@ -32,6 +33,8 @@ public final class Replica: Sendable {
         self.readers = readers
         self.lock = lock
         self.scrubber = scrubber
+        reporter = ReplicaReporter(shared, transport)
+        transport.reporter = reporter
     }
 
     /// Opens or makes the replica in its directory, binds the peer port and begins to take part.
@@ -50,7 +53,7 @@ public final class Replica: Sendable {
         configuration.settings.keyspace.onDamage = { inbox.sendAlways(.damaged($0)) }
         let opened: OpenedReplica
         do throws(ReplicaFailure) {
-            opened = try ReplicaOpening(configuration.settings).open()
+            opened = try configuration.progress.open(configuration.settings)
         } catch {
             throw directory.noteDamage(of: error)
         }

@@ -34,6 +34,8 @@ public import ReplicaCore
     public var isArchived = false
     /// What requests may take in memory; nil: as much as they like.
     public var budget: MemoryBudget?
+    /// Can be read while `Replica.start` runs.
+    public let progress: ReplicaProgress = ReplicaProgress()
     /// Called once, on a thread of the replica, when it cannot go on. It has stopped by then; the
     /// process should end with the code of `ReplicaFailure.exitCode`.
     public var onFailure: @Sendable (ReplicaFailure) -> Void = { _ in }

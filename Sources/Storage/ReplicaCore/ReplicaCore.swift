@@ -264,6 +264,7 @@ public final class ReplicaCore {
             if let mark { raft?.persisted(mark) }
             logGrew(logBytes)
         case .damaged(let error): throw ReplicaFailure(error)
+        case .report(let done): done(memberReport())
         case .failed(let failure): throw failure
         case .stop: beginStop()
         }

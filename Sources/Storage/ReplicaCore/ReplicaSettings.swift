@@ -76,6 +76,8 @@ public struct ReplicaSettings: Sendable {
     }
     /// Lines for whoever looks after the replica, on its threads.
     public var notice: @Sendable (String) -> Void = { _ in }
+    /// Called now and then while a keyspace is rebuilt from the log, with the entry being read.
+    public var onReplay: @Sendable (UInt64) -> Void = { _ in }
     public var metrics = ReplicaMetrics()
     /// Varies election timeouts.
     public var seed: UInt64

@@ -127,19 +127,37 @@ struct AuthService: Sendable {
     private func authenticate(_ request: PasswordRequest, _ reply: GRPCReply) {
         auth.newestAuth { result in
             switch result {
+            case .failure(StoreError.outOfService): authenticateByCopy(request, reply)
             case .failure(let error): reply(GRPCStatus(error))
-            case .success(let snapshot):
-                guard snapshot.state.isEnabled else {
-                    return reply(GRPCStatus(StoreError.authNotEnabled))
-                }
-                let hash = snapshot.state.users[request.name]?.passwordHash
-                desk.check(request.password, of: request.name, hash) { result in
-                    reply(result.flatMap { login($0, request.name, snapshot) }) { token in
-                        var response = AuthResponse(header: headers.header())
-                        response.token = token
-                        return response.protobufBytes
-                    }
-                }
+            case .success(let snapshot): authenticate(request, snapshot, reply)
+            }
+        }
+    }
+
+    /// Lets root in to take a survivor's snapshot. The copy may be old, so it rejects nobody: all
+    /// others are sent to another member. A token of an outdated password is void there.
+    private func authenticateByCopy(_ request: PasswordRequest, _ reply: GRPCReply) {
+        guard let copy = auth.auth,
+            copy.state.users[request.name]?.roles.contains(AuthState.root) == true
+        else {
+            return reply(GRPCStatus.tryElsewhere)
+        }
+        authenticate(request, copy, refusal: .outOfService, reply)
+    }
+
+    /// - Parameter refusal: replaces every error.
+    private func authenticate(
+        _ request: PasswordRequest, _ snapshot: AuthSnapshot, refusal: StoreError? = nil,
+        _ reply: GRPCReply
+    ) {
+        guard snapshot.state.isEnabled else { return reply(GRPCStatus(refusal ?? .authNotEnabled)) }
+        let hash = snapshot.state.users[request.name]?.passwordHash
+        desk.check(request.password, of: request.name, hash) { result in
+            let token = result.flatMap { login($0, request.name, snapshot) }
+            reply(token.mapError { refusal ?? $0 }) { token in
+                var response = AuthResponse(header: headers.header())
+                response.token = token
+                return response.protobufBytes
             }
         }
     }

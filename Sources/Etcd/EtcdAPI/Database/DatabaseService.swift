@@ -28,7 +28,8 @@ struct DatabaseService: Sendable {
                     return nil
                 }
                 let transfer = DatabaseTransfer(headers, admin, stream)
-                transfer.begin()
+                transfer.begin(
+                    takesCopy: context.headers.first(AdminService.needsQuorumHeader) == nil)
                 return { transfer.cancel() }
             }
         }
@@ -57,16 +58,24 @@ final class DatabaseTransfer: @unchecked Sendable {
         self.stream = stream
     }
 
-    func begin() {
+    /// - Parameter takesCopy: whether a member that is out of service sends its copy, as etcd does.
+    func begin(takesCopy: Bool) {
         admin.openSnapshot(.etcdDatabase) { result in
-            self.stream.eventLoop.execute {
-                switch result {
-                case .success(let opened):
-                    self.opened = opened
-                    if self.isOver { self.close() } else { self.sendOn() }
-                case .failure(let error):
-                    if !self.isOver { self.stream.finish(GRPCStatus(error)) }
-                }
+            guard takesCopy, case .failure(StoreError.outOfService) = result else {
+                return self.take(result)
+            }
+            self.admin.openCopy(.etcdDatabase) { self.take($0) }
+        }
+    }
+
+    private func take(_ result: Result<OpenedSnapshot, StoreError>) {
+        stream.eventLoop.execute {
+            switch result {
+            case .success(let opened):
+                self.opened = opened
+                if self.isOver { self.close() } else { self.sendOn() }
+            case .failure(let error):
+                if !self.isOver { self.stream.finish(GRPCStatus(error)) }
             }
         }
     }

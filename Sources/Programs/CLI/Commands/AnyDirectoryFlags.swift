@@ -20,6 +20,11 @@ struct AnyDirectoryFlags: ParsableArguments {
             owner: try OwnerCertificate.tls(directory))
     }
 
+    /// The text of an error, with the members' own reasons if they refused the call.
+    func reason(for error: any Error) async -> String {
+        ((try? await connect().explained(error)) ?? CommandError(wrapping: error)).message
+    }
+
     /// For reports, which must not wait long for a store that is down.
     func impatientStore() async throws -> RemoteStore {
         RemoteStore(

@@ -123,14 +123,13 @@ struct BackupCommand: ParsableCommand {
             guard descriptor >= 0 else { throw Files.failure("cannot write", snapshot) }
             defer { close(descriptor) }
             var download = SnapshotDownload(connection, descriptor: descriptor, path: snapshot)
-            if let current = await currentReplica(connection) {
-                download.endpoints = [current]
-            } else {
-                download.takesCopy = true
-                print("note: the store has no quorum, so the backup may lack the last writes")
+            if let current = await currentReplica(connection) { download.endpoints = [current] }
+            do { try await download.run() } catch let error as SnapshotDownload.Interrupted {
+                throw CommandError(
+                    "the connection to the store broke; nothing was saved: \(error.reasons)")
             }
-            do { try await download.run() } catch is SnapshotDownload.Interrupted {
-                throw CommandError("the connection to the store broke; nothing was saved")
+            if download.copySource != nil {
+                print("note: the store has no quorum, so the backup may lack the last writes")
             }
             return try await onThread { [mode] in try maker.save(snapshot: snapshot, mode, to: path)
             }
@@ -189,6 +188,7 @@ struct BackupCommand: ParsableCommand {
                         try await BackupCatalog.published(in: try await place.impatientStore()))
                 } catch {
                     print("note: the store does not answer, so these are only this host's files")
+                    say("warning: \(await place.reason(for: error))", to: 2)
                 }
                 let rows: [[String]] = entries.map { entry in
                     [

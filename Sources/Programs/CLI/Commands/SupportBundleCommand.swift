@@ -27,7 +27,7 @@ struct SupportBundleCommand: AsyncParsableCommand {
                 let store: RemoteStore = try await place.impatientStore()
                 try await bundle.addState(try await store.status(), reading: store.rangeOrCopy)
             } catch {
-                let reason: String = CommandError(wrapping: error).message
+                let reason: String = await place.reason(for: error)
                 bundle.add("errors.txt", reason + "\n")
                 print("note: the cluster's state is left out: \(reason)")
             }

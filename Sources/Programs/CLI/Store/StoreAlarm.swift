@@ -26,8 +26,8 @@ struct StoreAlarmList: AsyncParsableCommand {
     @OptionGroup var connection: StoreConnectionOptions
 
     func run() async throws {
-        try await reportingErrors {
-            for alarm in try await StoreConnection(connection).store.alarms() {
+        try await StoreConnection.run(connection) { connection in
+            for alarm in try await connection.store.alarms() {
                 print(StoreAlarm.text(alarm))
             }
         }
@@ -42,8 +42,8 @@ struct StoreAlarmDisarm: AsyncParsableCommand {
     @OptionGroup var connection: StoreConnectionOptions
 
     func run() async throws {
-        try await reportingErrors {
-            let store = try await StoreConnection(connection).store
+        try await StoreConnection.run(connection) { connection in
+            let store = connection.store
             for var alarm in try await store.alarms() {
                 alarm.isRaised = false
                 try await store.changeAlarm(alarm)

@@ -38,8 +38,8 @@ struct StoreGet: AsyncParsableCommand {
     @Flag(help: "Read the replica's local state, which may be stale.") var serializable = false
 
     func run() async throws {
-        try await reportingErrors {
-            let store = try await StoreConnection(connection).store
+        try await StoreConnection.run(connection) { connection in
+            let store = connection.store
             var request = RangeRequest(keyRange(key, prefix: prefix), limit: limit, revision: rev)
             request.keysOnly = keysOnly
             request.isSerializable = serializable
@@ -76,8 +76,8 @@ struct StorePut: AsyncParsableCommand {
     }
 
     func run() async throws {
-        try await reportingErrors {
-            let store = try await StoreConnection(connection).store
+        try await StoreConnection.run(connection) { connection in
+            let store = connection.store
             if let key, let value {
                 try await put(store, Bytes(key.utf8), Bytes(value.utf8))
                 print("OK")
@@ -93,7 +93,8 @@ struct StorePut: AsyncParsableCommand {
                     try await put(store, Bytes(parts[0].utf8), Bytes(parts[1].utf8))
                     say("OK")
                 } catch let error as StoreError {
-                    say("error: \(error.message)")
+                    let isRefusal: Bool = error == .outOfService
+                    say("error: \(isRefusal ? await connection.refusals() : error.message)")
                 }
             }
         }
@@ -115,8 +116,8 @@ struct StoreDelete: AsyncParsableCommand {
     @Flag(help: "Match all keys that start with KEY.") var prefix = false
 
     func run() async throws {
-        try await reportingErrors {
-            let store = try await StoreConnection(connection).store
+        try await StoreConnection.run(connection) { connection in
+            let store = connection.store
             let request = DeleteRangeRequest(keyRange(key, prefix: prefix))
             let answer = try await store.transaction(
                 TransactionRequest(success: [.deleteRange(request)]))
@@ -138,8 +139,8 @@ struct StoreWatch: AsyncParsableCommand {
     @Option(help: "First revision to print; 0 for new changes only.") var rev: Int64 = 0
 
     func run() async throws {
-        try await reportingErrors {
-            let store = try await StoreConnection(connection).store
+        try await StoreConnection.run(connection) { connection in
+            let store = connection.store
             var request = WatchRequest(keyRange(key, prefix: prefix), startRevision: rev)
             var failures: Int = 0
             while true {
@@ -186,8 +187,8 @@ struct StoreCompact: AsyncParsableCommand {
     @Argument var revision: Int64
 
     func run() async throws {
-        try await reportingErrors {
-            _ = try await StoreConnection(connection).store.compact(to: revision)
+        try await StoreConnection.run(connection) { connection in
+            _ = try await connection.store.compact(to: revision)
             print("compacted revision \(revision)")
         }
     }

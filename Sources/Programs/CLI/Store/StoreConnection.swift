@@ -59,8 +59,7 @@ struct StoreConnection {
         allEndpoints = endpoints + (try Self.otherServers(options.directory))
         if let owner { tls = owner } else { tls = try external.tls(.client) }
         group = MultiThreadedEventLoopGroup(numberOfThreads: 1)
-        token = try await StoreLogin.token(
-            options.user, GRPCChannel(endpoints: allEndpoints, tls: tls, group: group))
+        token = try await StoreLogin.token(options.user, allEndpoints, tls, group)
         channel = GRPCChannel(endpoints: allEndpoints, tls: tls, group: group, token: token)
         store = RemoteStore(channel: channel)
     }

@@ -2,6 +2,7 @@ import ArgumentParser
 import Basics
 import HTTP
 import Host
+import Maintenance
 import Supervisor
 
 struct StoreDefrag: AsyncParsableCommand {
@@ -31,14 +32,10 @@ struct StoreDefrag: AsyncParsableCommand {
     }
 
     private func defragment(_ channel: GRPCChannel) async -> GRPCStatus? {
-        await withCheckedContinuation { continuation in
-            let path: String = "/etcdserverpb.Maintenance/Defragment"
-            channel.unary(path, [], timeoutMilliseconds: 3_600_000) { result in
-                guard case .failure(let status) = result else {
-                    return continuation.resume(returning: nil)
-                }
-                continuation.resume(returning: status)
-            }
+        let path: String = "/etcdserverpb.Maintenance/Defragment"
+        guard case .failure(let status) = await channel.callExplained(path, seconds: 3_600) else {
+            return nil
         }
+        return status
     }
 }

@@ -4,6 +4,7 @@ import EtcdAPI
 import HTTP
 import Host
 import Joining
+import Maintenance
 import ReplicaCore
 import Store
 import Supervisor
@@ -24,8 +25,8 @@ struct StoreMemberList: AsyncParsableCommand {
     @OptionGroup var connection: StoreConnectionOptions
 
     func run() async throws {
-        try await reportingErrors {
-            let status = try await StoreConnection(connection).store.status()
+        try await StoreConnection.run(connection) { connection in
+            let status = try await connection.store.status()
             var rows = [["ID", "NAME", "PEER URLS", "CLIENT URLS", "IS LEARNER"]]
             for member in status.members {
                 rows.append([
@@ -54,8 +55,7 @@ struct StoreMemberAdd: AsyncParsableCommand {
     @Flag(help: "Keep it a learner until it is promoted.") var learner = false
 
     func run() async throws {
-        try await reportingErrors {
-            let connection = try await StoreConnection(connection)
+        try await StoreConnection.run(connection) { connection in
             var member = try newMember(name, address)
             if let directory = self.connection.directory {
                 member.clientURLs = try LocalReplica(directory).clientURLs(
@@ -82,8 +82,7 @@ struct StoreMemberRemove: AsyncParsableCommand {
     @Argument(help: "Name or id of the member.") var member: String
 
     func run() async throws {
-        try await reportingErrors {
-            let connection = try await StoreConnection(connection)
+        try await StoreConnection.run(connection) { connection in
             let found = try await connection.member(member)
             _ = try await connection.change(.remove(found.id))
             print("\(found.name) is no member any more")
@@ -102,8 +101,7 @@ struct StoreMemberPromote: AsyncParsableCommand {
     @Argument(help: "Name or id of the member.") var member: String
 
     func run() async throws {
-        try await reportingErrors {
-            let connection = try await StoreConnection(connection)
+        try await StoreConnection.run(connection) { connection in
             let found = try await connection.member(member)
             _ = try await connection.change(.promote(found.id))
             print("\(found.name) votes")
@@ -123,8 +121,7 @@ struct StoreMemberSet: AsyncParsableCommand {
     @Argument(help: "NAME of a member, or NAME=HOST:PORT of a new one.") var members: [String]
 
     func run() async throws {
-        try await reportingErrors {
-            let connection = try await StoreConnection(connection)
+        try await StoreConnection.run(connection) { connection in
             var target: [ReplicaMember] = []
             for text in members {
                 let parts = text.split(separator: "=", maxSplits: 1).map(String.init)
@@ -147,8 +144,7 @@ struct StoreTransferLeader: AsyncParsableCommand {
     @Argument(help: "Name or id of the member (default: the best candidate).") var member: String?
 
     func run() async throws {
-        try await reportingErrors {
-            let connection = try await StoreConnection(connection)
+        try await StoreConnection.run(connection) { connection in
             var target = "0"
             if let member { target = String(try await connection.member(member).id, radix: 16) }
             let leader = try await connection.ask(
@@ -174,12 +170,7 @@ extension StoreConnection {
     }
 
     func ask(_ path: String, _ request: Bytes) async throws(CommandError) -> String {
-        let result = await withCheckedContinuation { continuation in
-            channel.unary(path, request, timeoutMilliseconds: 60_000) {
-                continuation.resume(returning: $0)
-            }
-        }
-        switch result {
+        switch await channel.call(path, request, seconds: 60) {
         case .success(let answer): return String(decoding: answer, as: UTF8.self)
         case .failure(let status): throw CommandError(status.message)
         }

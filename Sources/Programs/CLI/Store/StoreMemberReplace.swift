@@ -3,6 +3,7 @@ import Basics
 import EtcdAPI
 import HTTP
 import Host
+import Maintenance
 import RemoteStore
 import ReplicaCore
 import Settings
@@ -57,14 +58,15 @@ struct StoreMemberReplace: AsyncParsableCommand {
     private func replaceThroughAny(
         _ connection: StoreConnection
     ) async -> Result<(name: String, id: String), GRPCStatus> {
-        var last = GRPCStatus(.unavailable, "no other replica answers")
+        var reasons: [String] = []
         for endpoint in connection.endpoints {
             let channel = connection.channel(to: endpoint)
             let status: StoreStatus
             do {
                 status = try await RemoteStore(channel: channel).status()
             } catch {
-                last = GRPCStatus(.unavailable, "\(error)")
+                let reason: String = await channel.reason(for: GRPCStatus(error))
+                reasons.append("\(endpoint.address): \(reason)")
                 continue
             }
             let found = reference.find(in: status.members)
@@ -74,25 +76,21 @@ struct StoreMemberReplace: AsyncParsableCommand {
             switch await replace(name, through: channel) {
             case .success(let id): return .success((name, id))
             case .failure(let status):
-                last = status
+                reasons.append("\(endpoint.address): \(status.message)")
                 guard status.code == .unavailable || status.code == .deadlineExceeded else {
                     return .failure(status)
                 }
             }
         }
-        return .failure(last)
+        if reasons.isEmpty { reasons = ["no other replica answers"] }
+        return .failure(GRPCStatus(.unavailable, reasons.joined(separator: "; ")))
     }
 
     private func replace(
         _ name: String, through channel: GRPCChannel
     ) async -> Result<String, GRPCStatus> {
-        await withCheckedContinuation { continuation in
-            channel.unary(
-                AdminService.changeMembersPath, MemberRequest.replace(name: name).encoded(),
-                timeoutMilliseconds: 60_000
-            ) { result in
-                continuation.resume(returning: result.map { String(decoding: $0, as: UTF8.self) })
-            }
-        }
+        await channel.callExplained(
+            AdminService.changeMembersPath, MemberRequest.replace(name: name).encoded(), seconds: 60
+        ).map { String(decoding: $0, as: UTF8.self) }
     }
 }

@@ -3,6 +3,7 @@ import Basics
 import EtcdAPI
 import HTTP
 import Host
+import Maintenance
 import Supervisor
 
 struct StoreScrub: AsyncParsableCommand {
@@ -36,10 +37,7 @@ struct StoreScrub: AsyncParsableCommand {
     }
 
     private func scrub(_ channel: GRPCChannel) async -> Result<String, GRPCStatus> {
-        await withCheckedContinuation { continuation in
-            channel.unary(AdminService.scrubPath, [], timeoutMilliseconds: 3_600_000) { result in
-                continuation.resume(returning: result.map { String(decoding: $0, as: UTF8.self) })
-            }
-        }
+        await channel.callExplained(AdminService.scrubPath, seconds: 3_600)
+            .map { String(decoding: $0, as: UTF8.self) }
     }
 }

@@ -1,54 +1,30 @@
 import ArgumentParser
-import Basics
-import HTTP
 import Host
-import RemoteStore
-import Store
+import Maintenance
 import Supervisor
 
 struct StoreStatusCommand: AsyncParsableCommand {
     static let configuration = CommandConfiguration(
-        commandName: "status", abstract: "Show every replica: role, revision, size.")
+        commandName: "status", abstract: "Show every member: role, revision, size, lag.",
+        discussion: """
+            One endpoint is enough. A last line, on standard error, says how many more failures \
+            the store survives. Exits with 0 if an endpoint gives its status and the members.
+            """)
 
     @OptionGroup var connection: StoreConnectionOptions
 
     func run() async throws {
         try await reportingErrors {
-            let connection = try await StoreConnection(connection)
-            var rows = [
-                ["ENDPOINT", "NAME", "MEMBER", "ROLE", "TERM", "INDEX", "REVISION", "SIZE"]
-            ]
-            var answers = 0
-            var remarks: [String] = []
-            for endpoint in connection.endpoints {
-                let address = "\(endpoint.host):\(endpoint.port)"
-                let store = RemoteStore(channel: connection.channel(to: endpoint))
-                do {
-                    let status = try await store.status()
-                    rows.append(row(address, status))
-                    remarks += status.alarms.map { "\(address): \($0)" }
-                    answers += 1
-                } catch {
-                    rows.append([address, "", "", "unreachable: \(error)"])
-                }
+            let overview: StoreOverview = try await StoreConnection(connection).overview()
+            say(table(overview.rows.map { $0.map(ChangeText.printable) }))
+            for remark in overview.remarks { say(ChangeText.printable(remark)) }
+            guard overview.named.contains(where: { $0.failure == nil }) else {
+                let isUp: Bool = overview.named.contains(where: \.isOutOfService)
+                throw CommandError(isUp ? "no replica is in service" : "no replica answers")
             }
-            print(table(rows))
-            for remark in remarks { print(remark) }
-            guard answers > 0 else { throw CommandError("no replica answers") }
+            // Scripts take every line of a healthy store's standard output for a row.
+            say(overview.summary, to: 2)
         }
-    }
-
-    private func row(_ address: String, _ status: StoreStatus) -> [String] {
-        let name = status.members.first { $0.id == status.memberID }?.name ?? ""
-        let role =
-            status.isLearner
-            ? "learner" : status.leaderID == status.memberID ? "leader" : "follower"
-        return [
-            address, name, String(status.memberID, radix: 16),
-            status.leaderID == 0 ? "no leader" : role, String(status.term),
-            String(status.appliedIndex), String(status.revision),
-            "\((status.fileBytes + 1023) / 1024) KiB",
-        ]
     }
 }
 

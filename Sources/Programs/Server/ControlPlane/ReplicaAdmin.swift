@@ -4,6 +4,7 @@ import Host
 import Housekeeping
 import Keyspace
 import LocalStore
+import Logging
 import Replica
 import ReplicaCore
 import Store
@@ -22,6 +23,13 @@ struct ReplicaAdmin: StoreAdmin {
         spool = SnapshotSpool(folder: folder)
     }
 
+    var problem: String? { replica.reporter.problem }
+    var progress: String? { replica.reporter.progress }
+
+    func survey(_ done: @escaping @Sendable (Result<MemberSurvey, StoreError>) -> Void) {
+        replica.reporter.survey(done)
+    }
+
     func openSnapshot(
         _ form: SnapshotForm,
         _ done: @escaping @Sendable (Result<OpenedSnapshot, StoreError>) -> Void
@@ -29,8 +37,13 @@ struct ReplicaAdmin: StoreAdmin {
         replica.readLinearizably { open($0, form, done) }
     }
 
-    func openCopy(_ done: @escaping @Sendable (Result<OpenedSnapshot, StoreError>) -> Void) {
-        replica.readCopy { open($0, .martlet, done) }
+    func openCopy(
+        _ form: SnapshotForm,
+        _ done: @escaping @Sendable (Result<OpenedSnapshot, StoreError>) -> Void
+    ) {
+        Logger.process.warning(
+            "a client takes a snapshot that no quorum has confirmed: it is possibly behind")
+        replica.readCopy { open($0, form, done) }
     }
 
     private func open(

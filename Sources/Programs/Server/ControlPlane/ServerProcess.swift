@@ -36,14 +36,14 @@ package struct ServerProcess {
         DescriptorLimit.raise()
         if options.isWitness { return try await runWitness(until: stop) }
         let group = MultiThreadedEventLoopGroup(numberOfThreads: 2)
-        let running = try Replica.start(try configuration(group))
+        let (running, early) = try await startReplica(try configuration(group), until: stop)
         let store = LocalStore(running)
         let admin: ReplicaAdmin = ReplicaAdmin(
             running, folder: directory.replicaPath(replica.number) + "/snapshots")
         let backups: BackupSchedule? = try BackupSchedule(
             directory, layout: layout, replicaName: replica.name, snapshots: snapshots,
             replica: running, store: store, log: log, link: link)
-        let storePorts = try await startStorePorts(store, running, admin, backups, group)
+        let storePorts = try await startStorePorts(store, running, admin, backups, early, group)
         for port in storePorts {
             let place: String = port.port == 0 ? "a Unix socket" : "port \(port.port)"
             log.info("\(replica.name) serves etcd clients on \(place)")
@@ -89,13 +89,13 @@ package struct ServerProcess {
         where configuration.members[index].name == replica.name {
             configuration.members[index].clientURLs = []
         }
-        let running = try Replica.start(configuration)
+        let (running, early) = try await startReplica(configuration, until: stop)
         let store = LocalStore(running)
         var ports: [HTTPServer] = []
         if !options.metricsPorts.isEmpty {
             let admin = ReplicaAdmin(
                 running, folder: directory.replicaPath(replica.number) + "/snapshots")
-            ports = try await startStorePorts(store, running, admin, nil, group)
+            ports = try await startStorePorts(store, running, admin, nil, early, group)
         }
         watchDirectory(group, stop)
         let host = WitnessHost(directory: directory, link: link)
@@ -174,9 +174,31 @@ package struct ServerProcess {
         return limits
     }
 
+    /// One of `storePorts` that was bound while the replica opened.
+    private typealias EarlyPort = (server: HTTPServer, handler: OpeningPort, isPagesOnly: Bool)
+
+    /// If the start takes long, it binds all of `storePorts` meanwhile, for probes.
+    private func startReplica(
+        _ configuration: ReplicaConfiguration, until stop: StopLatch
+    ) async throws -> (Replica, [EarlyPort]) {
+        var early: [EarlyPort] = []
+        let (progress, name, log) = (configuration.progress, replica.name, log)
+        let running: Replica = try await ReplicaStart.run(configuration, log: log) {
+            for (port, isPagesOnly) in try storePorts() {
+                let handler = OpeningPort { progress.text ?? "starting" }
+                let server: HTTPServer = try await start(port, handler, configuration.group)
+                early.append((server, handler, isPagesOnly))
+            }
+        }
+        Task {
+            await stop.run { await ReplicaStart.logCatchUps(of: running, name: name, log: log) }
+        }
+        return (running, early)
+    }
+
     private func startStorePorts(
         _ store: LocalStore, _ running: Replica, _ admin: ReplicaAdmin,
-        _ backups: BackupSchedule?, _ group: any EventLoopGroup
+        _ backups: BackupSchedule?, _ early: [EarlyPort], _ group: any EventLoopGroup
     ) async throws -> [HTTPServer] {
         var auth: EtcdAuthOptions = options.auth
         if options.clientPorts == nil, layout.holdsAllReplicas {
@@ -191,6 +213,20 @@ package struct ServerProcess {
                 running, ProcessMetrics(),
                 UpkeepMetrics(directory: directory, replica: running, backups: backups),
             ])
+        guard early.isEmpty else {
+            for port in early { port.handler.serve(port.isPagesOnly ? handler.pagesOnly : handler) }
+            return early.map(\.server)
+        }
+        var started: [HTTPServer] = []
+        for (port, isPagesOnly) in try storePorts() {
+            started.append(try await start(port, isPagesOnly ? handler.pagesOnly : handler, group))
+        }
+        return started
+    }
+
+    private func storePorts() throws -> [(port: ServerOptions.Port, isPagesOnly: Bool)] {
+        let metrics: [(ServerOptions.Port, Bool)] = options.metricsPorts.map { ($0, true) }
+        if options.isWitness { return metrics }
         let ports =
             try options.clientPorts
             ?? [
@@ -202,18 +238,11 @@ package struct ServerProcess {
                             directory.pkiPath, replica.name, "store", authority: "ca",
                             clientCertificates: .required, log: log))
             ]
-        var started: [HTTPServer] = []
-        for port in ports where !options.isWitness {
-            started.append(try await start(port, handler, group))
-        }
-        for port in options.metricsPorts {
-            started.append(try await start(port, handler.pagesOnly, group))
-        }
-        return started
+        return ports.map { ($0, false) } + metrics
     }
 
     private func start(
-        _ port: ServerOptions.Port, _ handler: EtcdPort, _ group: any EventLoopGroup
+        _ port: ServerOptions.Port, _ handler: any HTTPHandler, _ group: any EventLoopGroup
     ) async throws -> HTTPServer {
         var limits = limits
         limits.concurrentStreamsMax = options.concurrentStreamsMax

@@ -21,6 +21,7 @@ struct SnapshotLoader {
         }
         let tables = try create(environment)
         var loader = SnapshotLoader()
+        reader.onProgress = options.onRestore
         let chunks = SnapshotReadAhead(reader)
         defer { chunks.close() }
         var stored = reader.stored

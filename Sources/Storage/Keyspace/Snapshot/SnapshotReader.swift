@@ -13,6 +13,8 @@ final class SnapshotReader: @unchecked Sendable {
     let header: SnapshotHeader
     let stored: StoredState
     let chunks: ChunkedReader
+    /// As `Keyspace.Options.onRestore`.
+    var onProgress: (@Sendable (UInt64, UInt64) -> Void)?
     private let use: ExclusiveUse = ExclusiveUse()
 
     init(_ path: String, pieces: ChunkedFile.Pieces? = nil) throws(KeyspaceError) {
@@ -25,6 +27,7 @@ final class SnapshotReader: @unchecked Sendable {
         use.begin()
         defer { use.end() }
         let start = chunks.offset
+        onProgress?(start, chunks.fileBytes)
         guard let content = try chunks.next() else { return nil }
         do throws(DecodingFailure) {
             let found = try Self.decode(content)

@@ -169,6 +169,7 @@ final class PeerAcceptor: ChannelInboundHandler {
         _ hello: PeerHello, _ context: ChannelHandlerContext
     ) {
         guard hello.purpose != .question else { return answer(hello, context) }
+        guard hello.purpose != .report else { return report(hello, context) }
         let own = transport.ownID
         // It has not begun, and will have more to say in a moment.
         if own == 0, transport.joinToken == 0 { return context.close(promise: nil) }
@@ -192,7 +193,8 @@ final class PeerAcceptor: ChannelInboundHandler {
     }
 
     private func receiveSnapshot(_ hello: PeerHello, _ context: ChannelHandlerContext) {
-        let receiver = SnapshotReceiver(from: hello.from.id, hello.from.name, transport.notice)
+        let receiver = SnapshotReceiver(
+            from: hello.from.id, hello.from.name, transport.notice, transport.progress)
         state = .snapshot(receiver)
         let loopBound = NIOLoopBound((self, context), eventLoop: context.eventLoop)
         receiver.open(in: transport.directory) { point in
@@ -214,6 +216,19 @@ final class PeerAcceptor: ChannelInboundHandler {
         context.close(promise: nil)
         transport.heard(
             PeerStanding(clusterID: hello.clusterID, memberID: hello.from.id, phase: .new))
+    }
+
+    private func report(_ hello: PeerHello, _ context: ChannelHandlerContext) {
+        guard let reporter = transport.reporter else { return refuse("it is starting", context) }
+        guard hello.clusterID == transport.clusterID else {
+            return refuse("this is a replica of another cluster", context)
+        }
+        state = .ended
+        let channel: any Channel = context.channel
+        reporter.report { report in
+            let frame = ByteBuffer(bytes: PeerFrame.encoded(.report, report.encoded()))
+            channel.writeAndFlush(frame).whenComplete { _ in channel.close(promise: nil) }
+        }
     }
 
     /// Without data, and dialled as another member: takes an invitation, or says what one has to

@@ -17,6 +17,7 @@ final class PeerTransport: Sendable {
     let directory: ReplicaDirectory
     let inbox: Mailbox<ReplicaInput>
     let tls: PeerTLS?
+    let progress: ReplicaProgress
     private let budget: MemoryBudget?
     let notice: @Sendable (String) -> Void
     /// Of all links: a batch for every peer costs one wake-up.
@@ -37,6 +38,7 @@ final class PeerTransport: Sendable {
         var accepted: [(channel: any Channel, peer: UInt64)] = []
         var isStopped = false
         var metrics: [UInt64: PeerMetrics] = [:]
+        weak var reporter: ReplicaReporter?
     }
     private let state: Locked<State>
     /// What others say of themselves, in questions and in answers.
@@ -113,6 +115,7 @@ final class PeerTransport: Sendable {
         self.directory = directory
         self.inbox = inbox
         self.tls = tls
+        progress = configuration.progress
         budget = configuration.budget
         self.listener = listener
         notice = configuration.settings.notice
@@ -125,6 +128,12 @@ final class PeerTransport: Sendable {
     /// whatever that address is called by others.
     func isCalled(_ name: String) -> Bool {
         name == own.name || PeerAddress(name)?.port == own.peerPort
+    }
+
+    /// Nil until the replica runs.
+    var reporter: ReplicaReporter? {
+        get { state.withLock { $0.reporter } }
+        set { state.withLock { $0.reporter = newValue } }
     }
 
     var ownID: UInt64 { state.withLock { $0.ownID } }

@@ -21,8 +21,16 @@ final class SnapshotReceiver: @unchecked Sendable {
     /// Writing blocks, and the event loop also carries the heartbeats.
     private let queue: DispatchQueue = DispatchQueue(label: "snapshot-in")
     private var hasFailed: Bool = false
+    private let work: ReplicaProgress.Work
+    private var receivedBytes: UInt64 = 0 {
+        didSet { work.report("receiving a snapshot: \(receivedBytes >> 20) MiB so far") }
+    }
 
-    init(from: UInt64, _ name: String, _ notice: @escaping @Sendable (String) -> Void) {
+    init(
+        from: UInt64, _ name: String, _ notice: @escaping @Sendable (String) -> Void,
+        _ progress: ReplicaProgress
+    ) {
+        work = ReplicaProgress.Work(progress)
         self.from = from
         self.name = name
         self.notice = notice
@@ -60,10 +68,13 @@ final class SnapshotReceiver: @unchecked Sendable {
             case .snapshotBegin:
                 let point = try SnapshotResumePoint(decoding: frame.body)
                 try intake.begin(point)
+                receivedBytes = point.offset
                 notice(
                     "\(name) sends a snapshot of entry \(point.identity.index), from byte"
                         + " \(point.offset) on")
-            case .snapshotChunk: try intake.append(frame.body)
+            case .snapshotChunk:
+                try intake.append(frame.body)
+                receivedBytes += UInt64(frame.body.count)
             case .snapshotEnd:
                 var reader = ByteReader(frame.body)
                 return End(term: try reader.readLittleEndian("term"))
@@ -92,7 +103,8 @@ final class SnapshotReceiver: @unchecked Sendable {
         defer { use.end() }
         do throws(ReplicaFailure) {
             guard let intake else { throw ReplicaFailure(nil, "the snapshot has no file") }
-            return .success(try intake.finish())
+            work.report("verifying a snapshot of \(receivedBytes >> 20) MiB")
+            return .success(try intake.finish(options: work.reporting("installing a snapshot")))
         } catch {
             notice("the snapshot of \(name) is refused: \(error)")
             return .failure(error)

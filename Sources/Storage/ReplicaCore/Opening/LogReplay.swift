@@ -33,7 +33,8 @@ struct LogReplay {
 
     /// - Parameter memberID: whose log it is.
     static func run(
-        _ files: any LogFiles, clusterID: UInt64, memberID: UInt64, onto keyspace: Keyspace
+        _ files: any LogFiles, clusterID: UInt64, memberID: UInt64, onto keyspace: Keyspace,
+        progress: @escaping (UInt64) -> Void
     ) throws {
         var replay = try LogReplay(keyspace, memberID)
         var failure: KeyspaceError?
@@ -42,6 +43,7 @@ struct LogReplay {
                 files, clusterID: clusterID, behind: keyspace.appliedIndex,
                 cut: { replay.cut(behind: $0) }
             ) { record, _, _ in
+                if case .entry(let entry) = record, entry.index % 64 == 0 { progress(entry.index) }
                 do throws(KeyspaceError) { try replay.take(record) } catch { failure = error }
                 // Ends the scan.
                 return replay.isOver || failure != nil ? "no more is replayed" : nil

@@ -70,7 +70,8 @@ extension ReplicaOpening {
         if !FileSystem.exists(directory.diverged) {
             try LogReplay.run(
                 settings.makeLogFiles(directory.log), clusterID: settings.clusterID,
-                memberID: try directory.readIdentity()?.memberID ?? 0, onto: keyspace)
+                memberID: try directory.readIdentity()?.memberID ?? 0, onto: keyspace,
+                progress: settings.onReplay)
         }
         let (log, recovered) = try openLog(
             applied: keyspace.appliedIndex, keyspace.appliedTerm, hasPeers: try hasPeers(keyspace))

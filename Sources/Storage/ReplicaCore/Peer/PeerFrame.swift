@@ -15,6 +15,7 @@ public struct PeerFrame: Sendable {
         case snapshotBegin = 10
         case waiting = 11
         case standing = 12
+        case report = 13
     }
 
     public static let headerBytes = 12

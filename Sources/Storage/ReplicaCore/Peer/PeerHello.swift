@@ -10,6 +10,8 @@ public struct PeerHello: Sendable, Equatable {
         case snapshot = 1
         /// Who are you? Of a member that has not begun yet; the answer is a `PeerStanding`.
         case question = 2
+        /// The answer is a `MemberReport`.
+        case report = 3
     }
 
     /// 0 in the question of a member that does not know its cluster yet.

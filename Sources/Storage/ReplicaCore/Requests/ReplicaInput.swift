@@ -33,6 +33,8 @@ public enum ReplicaInput: Sendable {
     case persisted(WriteMark?, logBytes: UInt64)
     /// A read met damage in the keyspace file.
     case damaged(KeyspaceError)
+    /// Somebody asks for the status of the members. It changes nothing.
+    case report(@Sendable (MemberReport) -> Void)
     case failed(ReplicaFailure)
     case stop
 }

@@ -6,8 +6,8 @@ import EtcdMessages
 import Glibc
 import HTTP
 import Host
+import Maintenance
 import Recovery
-import Store
 import Supervisor
 
 struct StoreExport: AsyncParsableCommand {
@@ -16,7 +16,8 @@ struct StoreExport: AsyncParsableCommand {
         discussion: """
             FILE is verified and written atomically. `etcdutl snapshot restore` and `martlet store \
             import` accept it. `martlet store snapshot save` writes a smaller file that only \
-            Martlet reads.
+            Martlet reads. Without a quorum, it exports the newest copy that an endpoint has, and \
+            warns that it is possibly behind.
             """)
 
     @OptionGroup var connection: StoreConnectionOptions
@@ -41,6 +42,7 @@ struct StoreExport: AsyncParsableCommand {
                 }
                 try Files.syncFolder(of: file)
                 print("exported revision \(done.revision), \(byteText(done.bytes)) to \(file)")
+                if let source = done.copySource { warnOfCopy(file, from: source) }
             } catch {
                 unsafe unlink(part)
                 throw error
@@ -48,21 +50,32 @@ struct StoreExport: AsyncParsableCommand {
         }
     }
 
-    /// Asks one replica after the other.
+    /// Asks one replica after the other for a current snapshot and, if all are unavailable, for its
+    /// copy.
     private func download(
         _ connection: StoreConnection, _ descriptor: Int32
     ) async throws(CommandError) -> DatabaseDownload.Done {
         var reasons: [String] = []
-        for endpoint in connection.allEndpoints {
-            guard ftruncate(descriptor, 0) == 0, lseek(descriptor, 0, SEEK_SET) == 0 else {
-                throw Files.failure("cannot write", file + ".part")
-            }
-            let channel = connection.channel(to: endpoint)
-            defer { channel.close() }
-            switch await DatabaseDownload.run(channel, descriptor) {
-            case .success(let done): return done
-            case .failure(let error):
-                reasons.append("\(endpoint.host):\(endpoint.port): \(error.message)")
+        var hasMetService: Bool = false
+        for takesCopy in [false, true] where !hasMetService {
+            let all: [GRPCChannel.Endpoint] = connection.allEndpoints
+            for endpoint in takesCopy ? await connection.newestFirst(all) : all {
+                guard ftruncate(descriptor, 0) == 0, lseek(descriptor, 0, SEEK_SET) == 0 else {
+                    throw Files.failure("cannot write", file + ".part")
+                }
+                let channel = connection.channel(to: endpoint)
+                defer { channel.close() }
+                switch await DatabaseDownload.run(channel, descriptor, takesCopy: takesCopy) {
+                case .success(var done):
+                    // etcd gives its copy unasked.
+                    let hasNoLeader: Bool = await connection.status(of: endpoint)?.leaderID == 0
+                    if takesCopy || hasNoLeader { done.copySource = endpoint }
+                    return done
+                case .failure(let status):
+                    if status.code != .unavailable { hasMetService = true }
+                    let reason: String = "\(endpoint.address): \(await channel.reason(for: status))"
+                    if !reasons.contains(reason) { reasons.append(reason) }
+                }
             }
         }
         throw CommandError("no replica gave a snapshot: \(reasons.joined(separator: "; "))")
@@ -76,10 +89,12 @@ final class DatabaseDownload: GRPCClientReceiver, @unchecked Sendable {
     struct Done: Sendable {
         var revision: Int64 = 0
         var bytes: UInt64 = 0
+        /// Set if no quorum confirmed the snapshot: the replica whose copy it is.
+        var copySource: GRPCChannel.Endpoint?
     }
 
     private let descriptor: Int32
-    private let ended: @Sendable (Result<Done, StoreError>) -> Void
+    private let ended: @Sendable (Result<Done, GRPCStatus>) -> Void
     private var done = Done()
     private var failure: String?
     private var progress = ProgressBar()
@@ -87,17 +102,20 @@ final class DatabaseDownload: GRPCClientReceiver, @unchecked Sendable {
     private let stream = Locked<GRPCClientStream?>(nil)
 
     private init(
-        _ descriptor: Int32, _ ended: @escaping @Sendable (Result<Done, StoreError>) -> Void
+        _ descriptor: Int32, _ ended: @escaping @Sendable (Result<Done, GRPCStatus>) -> Void
     ) {
         self.descriptor = descriptor
         self.ended = ended
     }
 
-    static func run(_ channel: GRPCChannel, _ descriptor: Int32) async -> Result<Done, StoreError> {
+    static func run(
+        _ channel: GRPCChannel, _ descriptor: Int32, takesCopy: Bool
+    ) async -> Result<Done, GRPCStatus> {
         await withCheckedContinuation { continuation in
             let download = DatabaseDownload(descriptor) { continuation.resume(returning: $0) }
             let stream = channel.stream(
-                "/etcdserverpb.Maintenance/Snapshot", receiver: download)
+                "/etcdserverpb.Maintenance/Snapshot", receiver: download,
+                headers: takesCopy ? [:] : [AdminService.needsQuorumHeader: "true"])
             download.stream.withLock { $0 = stream }
             stream.send([])
             stream.end()
@@ -124,11 +142,11 @@ final class DatabaseDownload: GRPCClientReceiver, @unchecked Sendable {
         owner.assertCurrent()
         progress.finish()
         if let failure {
-            ended(.failure(StoreError(.corrupt, failure)))
+            ended(.failure(GRPCStatus(.dataLoss, failure)))
         } else if status.code == .ok {
             ended(.success(done))
         } else {
-            ended(.failure(StoreError(.unavailable, status.message)))
+            ended(.failure(status))
         }
     }
 

@@ -7,6 +7,7 @@ import Glibc
 import HTTP
 import Host
 import Keyspace
+import Maintenance
 import Recovery
 import Settings
 import Supervisor
@@ -17,7 +18,8 @@ struct StoreSnapshotSave: AsyncParsableCommand {
         discussion: """
             Works through any replica and resumes after a broken connection. An interrupted save \
             can be rerun within ten minutes and resumes from FILE.part and FILE.part.from. FILE is \
-            verified and written atomically.
+            verified and written atomically. Without a quorum, it saves the newest copy that an \
+            endpoint has, and warns that it is possibly behind.
             """)
 
     @OptionGroup var connection: StoreConnectionOptions
@@ -44,6 +46,7 @@ struct StoreSnapshotSave: AsyncParsableCommand {
                 print(
                     "saved revision \(status.header.revision), \(status.header.keys) keys,"
                         + " \(byteText(status.bytes)) to \(file)")
+                if let source = download.copySource { warnOfCopy(file, from: source) }
             } catch let error as SnapshotDownload.Interrupted {
                 throw CommandError(error.description)
             } catch {
@@ -67,8 +70,10 @@ struct SnapshotDownload {
     private var progress = ProgressBar()
     /// The replicas to ask, in this order.
     var endpoints: [GRPCChannel.Endpoint]
-    /// Whether the copy of a replica that is out of service will do.
-    var takesCopy: Bool = false
+    /// Set if no quorum confirmed the snapshot: the replica whose copy it is.
+    private(set) var copySource: GRPCChannel.Endpoint?
+    /// Whether a replica has begun a snapshot, or refused one although it was available.
+    private var hasMetService: Bool = false
 
     init(_ connection: StoreConnection, descriptor: Int32, path: String) {
         self.connection = connection
@@ -79,6 +84,7 @@ struct SnapshotDownload {
 
     /// The replica that had begun went away, and no other has a snapshot: what came is kept.
     struct Interrupted: Error {
+        var reasons: String
         var description: String
     }
 
@@ -86,35 +92,46 @@ struct SnapshotDownload {
         defer { progress.finish() }
         var reasons: [String] = []
         if try await goOn(&reasons) { return }
-        for round in 0..<2 {
-            for endpoint in endpoints {
-                let channel = connection.channel(to: endpoint)
-                defer { channel.close() }
-                progress.say("\(endpoint.host):\(endpoint.port) makes a snapshot ...")
-                switch await open(channel) {
-                case .success(let opened):
-                    let note = SnapshotResumeNote(
-                        endpoint: endpoint, token: opened.token, bytes: opened.bytes)
-                    try note.write(beside: path)
-                    guard ftruncate(descriptor, 0) == 0 else {
-                        throw Files.failure("cannot write", path)
-                    }
-                    guard let reason = try await read(note, from: 0, channel) else { return }
-                    reasons.append("\(endpoint.host):\(endpoint.port): \(reason)")
-                case .failure(let status):
-                    if round == 0 {
-                        reasons.append("\(endpoint.host):\(endpoint.port): \(status.message)")
-                    }
-                }
-            }
+        for endpoint in endpoints + endpoints {
+            if try await download(from: endpoint, isCopy: false, &reasons) { return }
+        }
+        for endpoint in hasMetService ? [] : await connection.newestFirst(endpoints) {
+            if try await download(from: endpoint, isCopy: true, &reasons) { return }
         }
         let text = "no replica gave a snapshot: \(reasons.joined(separator: "; "))"
         guard received > 0, SnapshotResumeNote(beside: path) != nil else {
             throw CommandError(text)
         }
         throw Interrupted(
+            reasons: text,
             description: text
                 + "; for ten minutes the same command goes on at \(byteText(received))")
+    }
+
+    /// False, with one more reason unless it is there already, if this replica gave no snapshot.
+    private mutating func download(
+        from endpoint: GRPCChannel.Endpoint, isCopy: Bool, _ reasons: inout [String]
+    ) async throws(CommandError) -> Bool {
+        let channel = connection.channel(to: endpoint)
+        defer { channel.close() }
+        progress.say("\(endpoint.address) makes a snapshot ...")
+        var reason: String = "\(endpoint.address): "
+        switch await open(channel, isCopy: isCopy) {
+        case .success(let opened):
+            hasMetService = true
+            var note = SnapshotResumeNote(
+                endpoint: endpoint, token: opened.token, bytes: opened.bytes)
+            note.isCopy = isCopy
+            try note.write(beside: path)
+            guard ftruncate(descriptor, 0) == 0 else { throw Files.failure("cannot write", path) }
+            guard let failure = try await read(note, from: 0, channel) else { return true }
+            reason += failure
+        case .failure(let status):
+            if status.code != .unavailable { hasMetService = true }
+            reason += status.message
+        }
+        if !reasons.contains(reason) { reasons.append(reason) }
+        return false
     }
 
     /// Goes on with what an earlier process left; false if there is nothing, or nobody who has it.
@@ -139,12 +156,9 @@ struct SnapshotDownload {
         var bytes: UInt64
     }
 
-    private func open(_ channel: GRPCChannel) async -> Result<Opened, GRPCStatus> {
-        var answer = await call(channel, AdminService.openSnapshotPath, [], seconds: 600)
-        if takesCopy, case .failure(let status) = answer, status.code == .unavailable {
-            answer = await call(channel, AdminService.openCopyPath, [], seconds: 600)
-        }
-        return answer.flatMap { bytes in
+    private func open(_ channel: GRPCChannel, isCopy: Bool) async -> Result<Opened, GRPCStatus> {
+        let method: String = isCopy ? AdminService.openCopyPath : AdminService.openSnapshotPath
+        return await channel.callExplained(method, seconds: 600).flatMap { bytes in
             var reader = ByteReader(bytes)
             guard let token: UInt64 = try? reader.readLittleEndian("token"),
                 let length: UInt64 = try? reader.readLittleEndian("length")
@@ -157,6 +171,7 @@ struct SnapshotDownload {
     private mutating func read(
         _ opened: SnapshotResumeNote, from start: UInt64, _ channel: GRPCChannel
     ) async throws(CommandError) -> String? {
+        copySource = opened.isCopy ? opened.endpoint : nil
         var offset = start
         var failures = 0
         let room: DiskClaim
@@ -174,7 +189,9 @@ struct SnapshotDownload {
             request.writeLittleEndian(opened.token)
             request.writeLittleEndian(offset)
             request.writeLittleEndian(UInt32(AdminService.snapshotReadBytesMax))
-            switch await call(channel, AdminService.readSnapshotPath, request.bytes, seconds: 10) {
+            switch await channel.callExplained(
+                AdminService.readSnapshotPath, request.bytes, seconds: 10)
+            {
             case .success(let bytes):
                 guard !bytes.isEmpty else { return "the snapshot ended early" }
                 try write(bytes, at: offset)
@@ -196,7 +213,7 @@ struct SnapshotDownload {
     private func close(_ opened: SnapshotResumeNote, _ channel: GRPCChannel) async {
         var token = ByteWriter(reserving: 8)
         token.writeLittleEndian(opened.token)
-        _ = await call(channel, AdminService.closeSnapshotPath, token.bytes, seconds: 2)
+        _ = await channel.call(AdminService.closeSnapshotPath, token.bytes, seconds: 2)
     }
 
     private func write(_ bytes: Bytes, at offset: UInt64) throws(CommandError) {
@@ -209,16 +226,6 @@ struct SnapshotDownload {
             }
             guard count > 0 else { throw Files.failure("cannot write", path) }
             done += count
-        }
-    }
-
-    private func call(
-        _ channel: GRPCChannel, _ path: String, _ message: Bytes, seconds: Int64
-    ) async -> Result<Bytes, GRPCStatus> {
-        await withCheckedContinuation { continuation in
-            channel.unary(path, message, timeoutMilliseconds: seconds * 1000) { result in
-                continuation.resume(returning: result)
-            }
         }
     }
 }

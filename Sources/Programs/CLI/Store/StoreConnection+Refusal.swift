@@ -1,0 +1,49 @@
+import HTTP
+import Host
+import Maintenance
+import NIOCore
+import Settings
+import Store
+import Supervisor
+
+extension StoreConnection {
+    /// Runs a command on a connection, as `reportingErrors` does, with the reasons for a refusal.
+    static func run(
+        _ options: StoreConnectionOptions, _ body: (StoreConnection) async throws -> Void
+    ) async throws {
+        try await reportingErrors {
+            let connection = try await StoreConnection(options)
+            do { try await body(connection) } catch { throw await connection.explained(error) }
+        }
+    }
+
+    /// The error for people. If no member took the call, it has the reason of each.
+    func explained(_ error: any Error) async -> CommandError {
+        let plain = CommandError(wrapping: error)
+        let isRefusal: Bool = [StoreError.outOfService.message, GRPCStatus.tryElsewhere.message]
+            .contains(plain.message)
+        return isRefusal ? CommandError(await refusals()) : plain
+    }
+
+    /// Why each endpoint serves no calls.
+    func refusals() async -> String { await Self.refusals(of: allEndpoints, tls, group) }
+
+    static func refusals(
+        of endpoints: [GRPCChannel.Endpoint], _ tls: TLSClientOptions?, _ group: any EventLoopGroup
+    ) async -> String {
+        var reasons: [String] = []
+        for endpoint in endpoints {
+            let channel = GRPCChannel(endpoints: [endpoint], tls: tls, group: group)
+            defer { channel.close() }
+            reasons.append("\(endpoint.address): \(await channel.reason(for: .tryElsewhere))")
+        }
+        return ChangeText.printable(reasons.joined(separator: "; "))
+    }
+}
+
+/// Tells the user that a snapshot is the copy of a member without a quorum.
+func warnOfCopy(_ file: String, from endpoint: GRPCChannel.Endpoint) {
+    say(
+        "warning: \(file) is possibly behind: it is the copy of \(endpoint.address), which no"
+            + " quorum has confirmed, and may lack acknowledged writes", to: 2)
+}
