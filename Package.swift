@@ -15,7 +15,7 @@ let hot: [String] = words(
 /// No request, packet or pod start spends time in these, so no profile optimizes them.
 let cold: [String] = words(
     "CLI Settings Joining Recovery ManifestFolder Maintenance Supervisor Dashboard CRIClient "
-        + "DriverClient CSI Devices SignIn Inspection")
+        + "DriverClient CSI Devices SignIn Inspection EtcdMember")
 
 /// These generate heavy load. Other tests take longer to optimize than to run.
 let loadTests: [String] = words(
@@ -333,10 +333,13 @@ let modules: [Target] = [
         "Programs/Server",
         "ClusterDNS Dashboard Housekeeping Ingress ManifestFolder MartletPlugin NodeAgent "
             + "Planning ProcessRuntime Logging NIOCore NIOPosix"),
+    // A store member in the place of one of etcd.
+    module("Programs/EtcdMember", "Server Logging NIOCore NIOPosix"),
     // Examines or cleans a host: `status`, `check`, `reset`.
     module("Programs/Maintenance", "Server NIOCore NIOPosix"),
     // The command line.
-    module("Programs/CLI", "Inspection Maintenance ArgumentParser Logging NIOCore NIOPosix"),
+    module(
+        "Programs/CLI", "EtcdMember Inspection Maintenance ArgumentParser Logging NIOCore NIOPosix"),
 ]
 
 /// The programs, and the libraries that only they and the tests use.
@@ -380,6 +383,7 @@ let unitTests: [Target] = [
     tests("Disks", "TestSupport"),
     tests("Documents", "Documents"),
     tests("EtcdAPI", "EtcdAPI PKI RemoteStore TestSupport Crypto CryptoExtras NIOCore NIOPosix"),
+    tests("EtcdMember", "EtcdMember"),
     tests("EtcdMessages", "EtcdMessages Keyspace"),
     tests("ExtremeValues", "AgentCore Controllers Scheduler TestSupport"),
     tests("Fairness", "Fairness"),

@@ -1,4 +1,5 @@
 import CLI
+import EtcdMember
 import Store
 import Testing
 

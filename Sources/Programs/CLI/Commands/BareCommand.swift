@@ -1,4 +1,5 @@
 import ArgumentParser
+import EtcdMember
 package import Host
 import Settings
 

@@ -1,5 +1,6 @@
 import ArgumentParser
 import Basics
+import EtcdMember
 import Glibc
 import Host
 import Joining

@@ -1,5 +1,6 @@
 import ArgumentParser
 import Basics
+import EtcdMember
 import Host
 import Logging
 import Server

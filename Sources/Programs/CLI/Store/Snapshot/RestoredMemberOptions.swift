@@ -1,4 +1,5 @@
 import ArgumentParser
+import EtcdMember
 import Host
 import Joining
 import Settings

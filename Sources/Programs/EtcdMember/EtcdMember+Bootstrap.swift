@@ -1,19 +1,19 @@
 import Host
 import Joining
-import Logging
+package import Logging
 import NIOCore
 import NIOPosix
 import Replica
 import ReplicaCore
-import Server
-import Settings
-import Supervisor
+package import Server
+package import Settings
+package import Supervisor
 
 /// What a member without a directory is: one that a new cluster begins with, one that was added to
 /// a cluster, or one that lost its directory. The flags do not tell, and may be those of long ago.
 extension EtcdMember {
     /// Lays the folder out, once it is clear for which cluster. Answers nil if `stop` comes first.
-    func layOut(
+    package func layOut(
         _ server: ServerOptions, _ log: Logger, until stop: StopLatch
     ) async throws -> ClusterLayout? {
         if try mustConvert(log), try await convert(server, log, until: stop) == nil { return nil }

@@ -7,6 +7,7 @@ public struct EtcdFlags: Sendable {
     /// Where each value came from, as people wrote it.
     private var sources: [String: String] = [:]
     public private(set) var remarks: [String] = []
+    let environment: [String: String]
 
     public struct Failure: Error, CustomStringConvertible {
         public var description: String
@@ -19,6 +20,7 @@ public struct EtcdFlags: Sendable {
     public init(
         arguments: [String], environment: [String: String]
     ) throws(Failure) {
+        self.environment = environment
         try read(arguments)
         readVariables(environment)
         if let path = values["config-file"], !path.isEmpty { try readFile(path) }

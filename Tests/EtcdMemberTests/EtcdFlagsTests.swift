@@ -1,5 +1,5 @@
 import Basics
-import CLI
+import EtcdMember
 import Foundation
 import HTTP
 import Housekeeping

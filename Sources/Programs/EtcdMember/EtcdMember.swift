@@ -1,20 +1,20 @@
 import Basics
 import EtcdAPI
 import HTTP
-import Host
+package import Host
 import PKI
 import Replica
-import Server
-import Settings
+package import Server
+package import Settings
 import Supervisor
 
 /// A server that etcd's flags describe: its folder, the cluster's layout, and what it is told.
-struct EtcdMember {
+package struct EtcdMember: Sendable {
     let options: EtcdOptions
     let flags: EtcdFlags
-    let directory: DataDirectory
+    package let directory: DataDirectory
 
-    init(_ flags: EtcdFlags) throws(EtcdFlags.Failure) {
+    package init(_ flags: EtcdFlags) throws(EtcdFlags.Failure) {
         self.flags = flags
         directory = DataDirectory(EtcdOptions.dataDirectory(of: flags))
         // A layout that cannot be read is reported when it is needed.
@@ -53,7 +53,7 @@ struct EtcdMember {
     }
 
     /// This member's place in a layout.
-    func own(in layout: ClusterLayout) throws(CommandError) -> ClusterLayout.Replica {
+    package func own(in layout: ClusterLayout) throws(CommandError) -> ClusterLayout.Replica {
         guard let own = layout.replicas.first(where: { $0.name == options.name }) else {
             throw CommandError("\(options.name) is not in \(directory.layoutPath)")
         }
@@ -77,7 +77,7 @@ struct EtcdMember {
         if let known { layout.replicas[known] = replica } else { layout.replicas.append(replica) }
     }
 
-    func serverOptions() throws -> ServerOptions {
+    package func serverOptions() throws -> ServerOptions {
         var server = ServerOptions()
         server.quotaBytes = options.quotaBytes
         server.requests = RequestLimits(
@@ -89,7 +89,7 @@ struct EtcdMember {
         server.compaction = options.compaction
         if let period = options.progressMilliseconds { server.progressMilliseconds = period }
         server.notesBootstrap = true
-        if let manager = ServiceManager(environment: ServerCommand.environment()) {
+        if let manager = ServiceManager(environment: flags.environment) {
             server.whenReady = manager.reportReady
         }
         server.auth = EtcdAuthOptions(
@@ -159,7 +159,7 @@ struct EtcdMember {
     }
 
     /// Whether the peer port has TLS but no authority, so that no peer can connect.
-    var trustsNoPeer: Bool { options.listenPeer.isSecure && path("peer-trusted-ca-file") == nil }
+    package var trustsNoPeer: Bool { options.listenPeer.isSecure && path("peer-trusted-ca-file") == nil }
 
     /// Peers always authenticate, so only a member without peers can do without an authority. It
     /// gets one that has signed nothing and whose key is discarded.
