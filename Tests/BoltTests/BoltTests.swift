@@ -27,6 +27,15 @@ import Testing
             try writer.add([1], [2])
             try writer.finish()
 
+            try withFile { copy in
+                try BoltCopy.make(of: path, at: copy)
+                var keys: [Bytes] = []
+                _ = try BoltReader(copy).forEach(in: Bytes("a".utf8)) { key, value in
+                    if value.count == valueBytes { keys.append(Bytes(key)) }
+                }
+                #expect(keys == (0..<count).map(key))
+            }
+
             let reader = try BoltReader(path)
             #expect(try reader.buckets() == [Bytes("a".utf8), Bytes("b".utf8)])
             var index = 0

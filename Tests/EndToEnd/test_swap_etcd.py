@@ -3,6 +3,7 @@
 import contextlib
 import http.client
 import json
+import os
 import pathlib
 import shutil
 import signal
@@ -60,32 +61,29 @@ class SwapEtcd(unittest.TestCase):
     def log(self, etcd, index):
         return pathlib.Path(etcd.path(f"m{index}.log")).read_text()
 
-    def test_three_members_convert_only_when_they_agree(self):
-        etcd = Etcd(folder=DEBIAN)
+    def test_three_members_convert_from_the_newest_log(self):
+        etcd = Etcd(folder=DEBIAN, flags=["--log-level", "info"])
         etcd.peer_host = "localhost"
         self.addCleanup(etcd.close)
         etcd.start()
         lease = etcd.etcdctl("lease", "grant", "600").out.split()[1]
         etcd.etcdctl("put", "leased", "1", "--lease", lease)
         etcd.kill(2, signal.SIGTERM)
+        first = {"endpoints": etcd.endpoints[0]}
         wait_for("a write", lambda: etcd.etcdctl(
-            "put", "late", "2", endpoints=etcd.endpoints[0], check=False).code == 0)
-        stop_all(etcd)
-        swap(etcd)
-        self.assertEqual(etcd.processes[2].wait(timeout=60), 71)
-        self.assertRegex(self.log(etcd, 2), "is not converted: .*start etcd again")
-        stop_all(etcd)
-
-        etcd.start()
-        etcd.etcdctl("put", "last", "3")
-        for endpoint in etcd.endpoints:
-            etcd.etcdctl("get", "last", endpoints=endpoint)
+            "put", "late", "2", check=False, **first).code == 0)
+        # More than one piece of a transfer.
+        for number in range(6):
+            etcd.etcdctl("put", f"large{number}", input=os.urandom(750_000).hex(), **first)
         before = contents(etcd)
-        stop_all(etcd)
+        for index in (0, 1):
+            etcd.kill(index)
         untouched = files(etcd)
         swap(etcd)
         etcd.wait()
         self.assertEqual(contents(etcd), before)
+        self.assertIn("fetching its data", self.log(etcd, 2))
+        self.assertEqual(etcd.etcdctl("get", "late", endpoints=etcd.endpoints[2]).out, "late\n2\n")
         self.assertIn("granted with TTL(600s)", etcd.etcdctl("lease", "timetolive", lease).out)
         etcd.etcdctl("put", "new", "4")
         stop_all(etcd)
@@ -111,9 +109,6 @@ class SwapEtcd(unittest.TestCase):
         etcd = Etcd(folder=DEBIAN, flags=["--log-level", "info"])
         self.addCleanup(etcd.close)
         etcd.start()
-        members = json.loads(etcd.etcdctl("member", "list", "-w", "json").out)["members"]
-        first, second, third = (
-            int(member["name"][1:]) for member in sorted(members, key=lambda one: one["ID"]))
         for line in ("user add root:pw", "user grant-role root root", "auth enable",
                      "--user root:pw put key value"):
             etcd.etcdctl(*line.split())
@@ -125,20 +120,57 @@ class SwapEtcd(unittest.TestCase):
         for index in range(3):
             read(index)
         stop_all(etcd)
-        for index in (first, second):
-            swap(etcd, index)
-        for index in (first, second):
-            wait_for("a meeting", pathlib.Path(etcd.path(f"m{index}/conversion-waiting")).exists)
-        etcd.kill(second)
-        swap(etcd, third)
-        wait_for("the first begins", lambda: "converted etcd's" in self.log(etcd, first))
-        wait_for("a meeting", pathlib.Path(etcd.path(f"m{third}/conversion-waiting")).exists)
-        etcd.kill(third, signal.SIGTERM)
-        swap(etcd, second, third)
+        swap(etcd, 0, 1)
+        wait_for("a reason", lambda: "it waits for m2 at" in self.log(etcd, 0))
+        etcd.kill(0, signal.SIGTERM)
+        etcd.kill(1)
+        swap(etcd)
         for index in range(3):
             wait_for("service", lambda index=index: "is ready to serve" in self.log(etcd, index))
             self.assertEqual(read(index), ["key", "value"])
-        self.assertEqual(list(pathlib.Path(etcd.scratch).glob("m?/conversion-waiting")), [])
+        self.assertEqual(list(pathlib.Path(etcd.scratch).glob("m?/converting")), [])
+
+        # A member that may have voted does not begin again from etcd's data.
+        etcd.kill(2)
+        os.remove(etcd.path("m2/cluster.json"))
+        shutil.rmtree(etcd.path("m2/replica-3"))
+        swap(etcd, 2)
+        wait_for("its warning", lambda: "no vote until replaced" in self.log(etcd, 2))
+
+    def test_the_data_tells_whether_etcd_has_run(self):
+        etcd = Etcd(members=1, folder=DEBIAN)
+        self.addCleanup(etcd.close)
+        etcd.start()
+        etcd.etcdctl("put", "key", "before")
+        stop_all(etcd)
+        folder = pathlib.Path(etcd.path("m0"))
+        swap(etcd)
+        etcd.wait()
+        etcd.etcdctl("put", "key", "after")
+        stop_all(etcd)
+        applied = (folder / "etcd-stamp").read_text().split()[0]
+
+        def as_release_0_4_left_it():
+            (folder / "etcd-stamp").unlink()
+            (folder / "converted-from-etcd").write_text(f"{applied} 1700000000 5\n")
+
+        for _ in range(2):
+            for path in files(etcd):
+                os.utime(path)
+            swap(etcd)
+            etcd.wait()
+            self.assertEqual(etcd.etcdctl("get", "key").out.split(), ["key", "after"])
+            stop_all(etcd)
+            as_release_0_4_left_it()
+        # A write that reaches only the log.
+        database = (folder / "member/snap/db").read_bytes()
+        etcd.start()
+        etcd.etcdctl("put", "key", "other")
+        stop_all(etcd)
+        (folder / "member/snap/db").write_bytes(database)
+        swap(etcd)
+        self.assertEqual(etcd.processes[0].wait(timeout=60), 71)
+        self.assertIn("error: etcd has run on", self.log(etcd, 0))
 
     def test_a_restore_by_etcd_into_a_converted_directory_is_noticed(self):
         etcd = Etcd(members=1)

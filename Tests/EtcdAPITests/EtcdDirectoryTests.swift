@@ -13,9 +13,7 @@ import Testing
 /// the key `k`, which the database has.
 private struct StoppedEtcd {
     let folder = TemporaryDirectory()
-    var value = "v"
-    /// The password hash and the role of the user root, if there is one.
-    var root: (hash: String, role: String)?
+    var applied: UInt8 = 4
     private(set) var log = ByteWriter()
     private var checksum: UInt32 = 0
 
@@ -61,9 +59,12 @@ private struct StoppedEtcd {
             })
     }
 
-    mutating func change(at index: UInt64, kind: UInt64, member: UInt64) {
+    /// Only the first members are added with their names.
+    mutating func change(at index: UInt64, kind: UInt64, member: UInt64, port: UInt64? = nil) {
+        let name = member <= 3 ? "m\(member)" : ""
         let json =
-            #"{"id":18446744073709551615,"peerURLs":["http://h:\#(member)"],"name":"m\#(member)"}"#
+            #"{"id":18446744073709551615,"peerURLs":["http://h:\#(port ?? member)"],"#
+            + #""name":"\#(name)"}"#
         entry(
             at: index, kind: 1,
             Self.message { message in
@@ -73,127 +74,162 @@ private struct StoppedEtcd {
             })
     }
 
-    mutating func request(at index: UInt64, field: Int, _ body: Bytes) {
-        entry(at: index, kind: 0, Self.message { $0.writeElement(field, body) })
+    mutating func request(
+        at index: UInt64, field: Int, _ body: Bytes, user: String = "", authRevision: UInt64 = 99
+    ) {
+        let header = Self.message { message in
+            message.write(2, user)
+            message.write(3, authRevision)
+        }
+        entry(
+            at: index, kind: 0,
+            Self.message { message in
+                message.writeElement(field, body)
+                message.writeElement(100, header)
+            })
     }
 
-    func read(cutting cut: Int = 0, users: Bytes = []) throws -> EtcdDirectory.Contents {
+    func read(_ damage: (inout Bytes) -> Void = { _ in }) throws -> EtcdDirectory.Contents {
+        let directory = try write(damage)
+        return try directory.convert(try directory.survey(), scratch: folder.path + "/scratch")
+    }
+
+    func write(_ damage: (inout Bytes) -> Void = { _ in }) throws -> EtcdDirectory {
         let member = folder.path + "/member"
+        Files.remove(member)
         for name in ["snap", "wal"] { try Files.makeDirectories("\(member)/\(name)") }
-        let content = Bytes(log.bytes.dropLast(cut)) + Bytes(repeating: 0, count: 64)
+        var content = log.bytes
+        damage(&content)
+        content += Bytes(repeating: 0, count: 4096)
         try Files.save(member + "/wal/0-0.wal", content, mode: 0o600)
         let writer = try BoltWriter(member + "/snap/db")
-        if let root {
-            try writer.begin(bucket: bytes("auth"))
-            try writer.add(bytes("authEnabled"), [1])
-            try writer.begin(bucket: bytes("authUsers"))
-            let user = Self.message { message in
-                message.write(2, root.hash)
-                message.write(3, root.role)
-            }
-            try writer.add(bytes("root"), user)
-        }
         try writer.begin(bucket: bytes("key"))
         let stored = Self.message { message in
             message.write(1, "k")
             for field in [2, 3] { message.write(field, Int64(2)) }
             message.write(4, Int64(1))
-            message.write(5, value)
+            message.write(5, "v")
         }
         let position: Bytes = [0, 0, 0, 0, 0, 0, 0, 2, 0x5f, 0, 0, 0, 0, 0, 0, 0, 0]
         try writer.add(position, stored)
         try writer.begin(bucket: bytes("meta"))
-        try writer.add(bytes("consistent_index"), [0, 0, 0, 0, 0, 0, 0, 4])
+        try writer.add(bytes("consistent_index"), [0, 0, 0, 0, 0, 0, 0, applied])
         try writer.finish()
-        return try EtcdDirectory(folder.path).read(scratch: folder.path + "/scratch", users: users)
+        return EtcdDirectory(folder.path)
     }
 }
 
 @Suite struct EtcdDirectoryTests {
-    private let put = PutRequest(key: bytes("late"), value: []).protobufBytes
-    private let grant = StoppedEtcd.message { $0.write(2, Int64(7)) }
+    private let put = PutRequest(key: bytes("late"), value: Bytes(repeating: 7, count: 2_000))
 
-    private func refusal(_ etcd: StoppedEtcd, cutting cut: Int = 0) -> String {
-        #expect(throws: EtcdDatabaseError.self) { try etcd.read(cutting: cut) }?.description ?? ""
+    private func refusal(_ etcd: StoppedEtcd, _ damage: (inout Bytes) -> Void = { _ in }) -> String
+    {
+        #expect(throws: EtcdDatabaseError.self) { try etcd.read(damage) }?.description ?? ""
     }
 
-    @Test func `Ids, members and data are etcd's, and the fingerprint follows them`() throws {
-        let first = StoppedEtcd()
-        let contents = try first.read()
-        #expect(contents.clusterID == 9 && contents.memberID == 1 && contents.appliedIndex == 4)
-        #expect(contents.members.map(\.name) == ["m1", "m2", "m3"])
-        #expect(try SnapshotFile.header(contents.snapshot).revision == 2)
-        withExtendedLifetime(first) {}
-        #expect(try StoppedEtcd().read().fingerprint == contents.fingerprint)
-        var other = StoppedEtcd()
-        other.value = "w"
-        #expect(try other.read().fingerprint != contents.fingerprint)
-        var smaller = StoppedEtcd()
-        smaller.change(at: 5, kind: 1, member: 3)
-        let two = try smaller.read()
-        #expect(two.members.map(\.id) == [1, 2] && two.fingerprint != contents.fingerprint)
+    private func numbers(_ values: UInt64...) -> Bytes {
+        StoppedEtcd.message { for (index, one) in values.enumerated() { $0.write(index + 1, one) } }
     }
 
-    @Test func `Members with other salts differ only until they take the same users`() throws {
-        func member(_ hash: String, role: String = "root") -> StoppedEtcd {
-            var etcd = StoppedEtcd()
-            etcd.root = (hash, role)
-            return etcd
-        }
-        let (first, second) = (try member("one").read(), try member("two").read())
-        #expect(first.fingerprint != second.fingerprint)
-        #expect(first.fingerprint >> 24 == second.fingerprint >> 24)
-        let taker = member("two")
-        let taken = try taker.read(users: first.users)
-        #expect(taken.fingerprint == first.fingerprint)
-        #expect(try SnapshotFile.header(taken.snapshot).auth == first.users)
-        withExtendedLifetime(taker) {}
-        #expect(
-            try member("one", role: "guest").read().fingerprint >> 24 != first.fingerprint >> 24)
-        #expect(throws: EtcdDatabaseError.self) {
-            try member("two", role: "guest").read(users: first.users)
-        }
-        // Users that are known by their certificates alone.
-        #expect(try AuthState(decoding: member("").read().users).isEnabled)
+    private func texts(_ values: String...) -> Bytes {
+        StoppedEtcd.message { for (index, one) in values.enumerated() { $0.write(index + 1, one) } }
     }
 
-    @Test func `A write that only Martlet refuses is not taken for one that failed`() throws {
-        var long = StoppedEtcd()
-        let key = Bytes(repeating: 1, count: 5_000)
-        long.request(at: 5, field: 4, PutRequest(key: key, value: []).protobufBytes)
-        #expect(refusal(long).contains("the log has later writes"))
-        var failed = StoppedEtcd()
-        failed.request(at: 5, field: 4, PutRequest(key: [1], value: [], lease: 3).protobufBytes)
-        #expect(try failed.read().imported.revision == 2)
+    @Test func `The members follow the log, without the changes that etcd refused`() throws {
+        var etcd = StoppedEtcd()
+        etcd.change(at: 5, kind: 1, member: 3)
+        etcd.change(at: 6, kind: 0, member: 3)
+        etcd.change(at: 7, kind: 0, member: 5, port: 2)
+        etcd.change(at: 8, kind: 3, member: 4)
+        etcd.change(at: 9, kind: 2, member: 2, port: 22)
+        let attributes = StoppedEtcd.message { $0.write(2, texts("new", "http://c:1")) }
+        etcd.request(at: 10, field: 1301, numbers(4) + attributes)
+        let survey = try etcd.write().survey()
+        #expect(survey.clusterID == 9 && survey.memberID == 1 && survey.end.index == 10)
+        #expect(survey.members.map(\.name) == ["m1", "m2", "new"])
+        #expect(survey.members.map(\.isLearner) == [false, false, true])
+        #expect(survey.members[1].peerURLs == ["http://h:22"])
+        etcd.change(at: 11, kind: 1, member: 1)
+        #expect(refusal(etcd).contains("removed"))
     }
 
-    @Test func `A write, a lease or a user that only the log has is a refusal`() {
-        for (field, body) in [(4, put), (8, grant), (1100, Bytes([10, 1, 97]))] {
+    @Test func `Later entries are applied, unless they failed or were overwritten`() throws {
+        var etcd = StoppedEtcd()
+        let leased = PutRequest(key: [1], value: [], lease: 7).protobufBytes
+        etcd.request(at: 5, field: 4, put.protobufBytes)
+        etcd.request(at: 5, field: 4, leased)
+        #expect(try etcd.read().revision == 2 && !etcd.read().hadLaterWrites)
+        etcd.request(at: 6, field: 8, numbers(60, 7))
+        #expect(try etcd.read().hadLaterWrites)
+        etcd.request(at: 7, field: 4, leased)
+        etcd.request(at: 8, field: 9, numbers(7))
+        #expect(try etcd.read().revision == 4)
+    }
+
+    @Test func `An entry that the database only claims to hold is applied`() throws {
+        let deletion = DeleteRangeRequest(.key(bytes("k"))).protobufBytes
+        for (field, body) in [(4, put.protobufBytes), (5, deletion)] {
             var etcd = StoppedEtcd()
             etcd.request(at: 5, field: field, body)
-            #expect(refusal(etcd).contains("the log has later writes; start etcd again"))
+            etcd.applied = 5
+            #expect(try etcd.read().revision == 3)
         }
     }
 
-    @Test func `Later entries that change nothing, or were overwritten, are no obstacle`() throws {
+    @Test func `Alarms stop the writes that they stopped in etcd`() throws {
         var etcd = StoppedEtcd()
-        etcd.request(at: 5, field: 4, put)
-        etcd.request(at: 5, field: 5, DeleteRangeRequest(.key(bytes("absent"))).protobufBytes)
-        etcd.request(at: 6, field: 8, grant)
-        etcd.request(at: 7, field: 9, StoppedEtcd.message { $0.write(1, Int64(7)) })
-        #expect(try etcd.read().imported.revision == 2)
+        etcd.request(at: 5, field: 10, numbers(1, 2, 1))
+        etcd.request(at: 6, field: 4, put.protobufBytes)
+        etcd.request(at: 7, field: 10, numbers(2, 2, 1))
+        etcd.request(at: 8, field: 4, put.protobufBytes)
+        #expect(try etcd.read().revision == 3)
+        etcd.request(at: 9, field: 10, numbers(1, 2, 2))
+        #expect(refusal(etcd).contains("CORRUPT"))
     }
 
-    @Test func `A gap, a torn log, a learner and a removed member are refusals`() {
-        var gap = StoppedEtcd()
-        gap.request(at: 9, field: 3, [])
-        #expect(!refusal(gap).isEmpty)
-        #expect(refusal(StoppedEtcd(), cutting: 12).contains("the log cannot be read"))
-        var learner = StoppedEtcd()
-        learner.change(at: 5, kind: 3, member: 4)
-        #expect(refusal(learner).contains("learner"))
-        var removed = StoppedEtcd()
-        removed.change(at: 5, kind: 1, member: 1)
-        #expect(refusal(removed).contains("removed"))
+    @Test func `A write needs a permission and a current token`() throws {
+        var etcd = StoppedEtcd()
+        etcd.request(at: 5, field: 1100, texts("root", "", "", "aGFzaA=="))
+        etcd.request(at: 6, field: 1104, texts("root", "root"))
+        etcd.request(at: 7, field: 1100, texts("guest", "plain"))
+        etcd.request(at: 8, field: 1000, [])
+        etcd.request(at: 9, field: 1011, [], user: "guest")
+        etcd.request(at: 10, field: 4, put.protobufBytes, user: "guest")
+        etcd.request(at: 11, field: 4, put.protobufBytes, user: "root", authRevision: 3)
+        etcd.request(at: 12, field: 4, put.protobufBytes, user: "root", authRevision: 4)
+        let header = try SnapshotFile.header(try etcd.read().snapshot)
+        let users = try AuthState(decoding: header.auth).users
+        #expect(header.revision == 3 && users[bytes("root")]?.passwordHash == bytes("hash"))
+        #expect(Bcrypt.matches(bytes("plain"), users[bytes("guest")]?.passwordHash ?? []))
+        let nested = TransactionRequest(success: [.transaction(.init(success: [.put(put)]))])
+        etcd.request(at: 13, field: 6, nested.protobufBytes, user: "guest")
+        #expect(refusal(etcd).contains("only some releases"))
+    }
+
+    @Test func `A write that only Martlet refuses, an unknown one and a gap are refusals`() {
+        var etcd = StoppedEtcd()
+        let key = Bytes(repeating: 1, count: 5_000)
+        etcd.request(at: 5, field: 4, PutRequest(key: key, value: []).protobufBytes)
+        #expect(refusal(etcd).contains("entry 5 of the log cannot be applied"))
+        etcd.request(at: 5, field: 77, [])
+        #expect(refusal(etcd).contains("kind 77 is not known"))
+        etcd.request(at: 9, field: 3, [])
+        #expect(refusal(etcd).contains("no file in snap"))
+    }
+
+    @Test func `A torn last write is left out, and other damage is a refusal`() throws {
+        var etcd = StoppedEtcd()
+        for index in [5, 6] as [UInt64] { etcd.request(at: index, field: 4, put.protobufBytes) }
+        #expect(try etcd.read { $0.removeLast(1_200) }.revision == 3)
+        #expect(refusal(etcd) { $0[$0.count - 100] ^= 1 }.contains("is damaged"))
+        #expect(refusal(etcd) { for at in 1_024..<1_536 { $0[at] = 0 } }.contains("is damaged"))
+    }
+
+    @Test func `The stamp follows the contents`() throws {
+        var etcd = StoppedEtcd()
+        let stamp = try etcd.write().stamp()
+        #expect(try etcd.write().stamp() == stamp)
+        etcd.request(at: 4, field: 4, put.protobufBytes)
+        #expect(try etcd.write().stamp() != stamp)
     }
 }

@@ -85,8 +85,11 @@ import Testing
         ("--initial-cluster default=http://localhost:0", "localhost:0 is not NAME=URL"),
         ("--listen-client-urls http://a:70000", "http://a:70000 is not http://HOST:PORT"),
         ("--listen-client-urls http://10.0.0.1:1", "plaintext beyond loopback"),
-        ("--listen-metrics-urls http://10.0.0.1:1", "plaintext beyond loopback"),
-        ("--listen-peer-urls http://127.0.0.1:1,http://127.0.0.1:2", "one URL is supported"),
+        ("--listen-client-http-urls http://10.0.0.1:1", "plaintext beyond loopback"),
+        ("--listen-peer-urls http://127.0.0.1:1,https://127.0.0.1:2", "mixes http and https"),
+        ("--listen-peer-urls=", "needs a URL"),
+        ("--listen-peer-urls http://127.0.0.1:1,http://0.0.0.0:2", "pass --allow-plaintext"),
+        ("--listen-client-http-urls http://127.0.0.1:2379", "is also in --listen-client-urls"),
         ("--initial-cluster default", "default is not NAME=URL"),
         (
             "--initial-cluster default=http://127.0.0.1:1,default=http://127.0.0.1:2",
@@ -237,6 +240,14 @@ import Testing
         #expect(try flags.isOn("client-cert-auth"))
         #expect(flags.remarks.contains("--name is ignored: --config-file is given"))
         #expect(flags.remarks.contains("\(path): odd is no setting of etcd: ignored"))
+    }
+
+    @Test func `Plaintext has an opt-in, which metrics do not need`() throws {
+        #expect(try parse("--listen-metrics-urls http://0.0.0.0:1").1.listenMetrics.count == 1)
+        let peers = "--listen-peer-urls http://localhost:1,http://127.0.0.1:1,http://[fd00::1]:1"
+        let options = try parse(peers, ["ETCD_ALLOW_PLAINTEXT": "true"]).1
+        #expect(options.listenPeers.map(\.address) == ["127.0.0.1", "fd00::1"])
+        #expect(failure(peers + " --allow-plaintext=false").contains("beyond loopback"))
     }
 
     @Test func whatIsSoAnywayIsTaken() throws {

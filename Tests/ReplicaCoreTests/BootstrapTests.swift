@@ -164,33 +164,3 @@ private struct Founders {
         if founders[other].votes.count >= quorum { elections.append(founders[other].votes) }
     }
 }
-
-@Suite struct BootstrapWithDataTests {
-    private let members = (1...3).map {
-        ReplicaMember(id: UInt64($0), name: "m\($0)", peerHost: "h", peerPort: $0)
-    }
-
-    @Test func `A member that was heard as new may begin first; any other means a running cluster`()
-    {
-        var bootstrap = Bootstrap(clusterID: 5, name: "m1", members: members, bringsData: true)
-        #expect(bootstrap.heard(PeerStanding(clusterID: 5, memberID: 2, phase: .new)) == nil)
-        #expect(bootstrap.heard(PeerStanding(clusterID: 9, memberID: 2, phase: .member)) == nil)
-        var late = bootstrap
-        #expect(
-            late.heard(PeerStanding(clusterID: 9, memberID: 3, phase: .member))
-                == .belongs(clusterID: 9))
-        #expect(bootstrap.heard(PeerStanding(clusterID: 5, memberID: 3, phase: .new)) == .begins)
-    }
-
-    @Test func `Other users are waited out, and other keys are a conflict`() throws {
-        var bootstrap = Bootstrap(
-            clusterID: 1 << 24, name: "m1", members: members, bringsData: true)
-        var salted = PeerStanding(clusterID: 1 << 24 | 5, memberID: 2, phase: .new)
-        salted.offer = [1, 2]
-        #expect(try PeerStanding(decoding: salted.encoded()) == salted)
-        #expect(bootstrap.heard(salted) == nil)
-        #expect(!bootstrap.isAtOdds && bootstrap.missing.count == 2)
-        #expect(bootstrap.heard(PeerStanding(clusterID: 2 << 24, memberID: 3, phase: .new)) == nil)
-        #expect(bootstrap.isAtOdds)
-    }
-}

@@ -30,7 +30,11 @@ public final class BoltReader {
         pageBytes = best.pageBytes
         root = best.root
         pageEnd = best.pageEnd
+        transaction = best.transaction
     }
+
+    /// The number of the commit that is read.
+    let transaction: UInt64
 
     private struct Meta {
         var pageBytes: Int
@@ -181,6 +185,41 @@ public final class BoltReader {
             throw BoltError(file.path, at: offset, "page \(number) passes the end of the file")
         }
         return (try file.read(count * pageBytes, at: offset), offset)
+    }
+}
+
+extension BoltReader {
+    typealias Pair = (key: Bytes, value: Bytes)
+
+    /// The next keys of a bucket, from a few pages. Empty only if no key follows `last`.
+    func pairs(in bucket: Bytes, after last: Bytes) throws -> [Pair] {
+        var pending: [(Place, depth: Int)] = try place(of: bucket).map { [($0, 0)] } ?? []
+        var (pairs, bytesRead): ([Pair], Int) = ([], 0)
+        while pairs.isEmpty || bytesRead < 256 << 10, let (place, depth) = pending.popLast() {
+            let (bytes, offset) = try page(at: place)
+            bytesRead += bytes.count
+            guard bytes.number(at: 8, width: 2) == BoltFormat.PageFlags.branch,
+                depth < BoltFormat.depthMax
+            else {
+                try walk(place, depth: depth) { key, value, isBucket in
+                    guard !isBucket, isOrderedBefore(last, Bytes(key)) else { return }
+                    pairs.append((Bytes(key), Bytes(value)))
+                }
+                continue
+            }
+            for index in (0..<Int(bytes.number(at: 10, width: 2))).reversed() {
+                let element: Int = BoltFormat.pageHeaderBytes + index * BoltFormat.elementBytes
+                guard element + BoltFormat.elementBytes <= bytes.count else {
+                    throw BoltError(file.path, at: offset, "an element passes the page's end")
+                }
+                pending.append((.page(bytes.number(at: element + 8, width: 8)), depth + 1))
+                let first = bytes.dropFirst(element + Int(bytes.number(at: element, width: 4)))
+                    .prefix(Int(bytes.number(at: element + 4, width: 4)))
+                // The children before this one have only keys before its first.
+                if !isOrderedBefore(last, Bytes(first)) { break }
+            }
+        }
+        return pairs
     }
 }
 

@@ -7,6 +7,7 @@ struct EtcdConfigFile {
     /// By the flag's name.
     private(set) var values: [String: String] = [:]
     private(set) var unknownKeys: [String] = []
+    private(set) var problems: Problems = Problems()
     private let path: String
 
     /// The flags that a section's keys stand for have this prefix.
@@ -45,8 +46,12 @@ struct EtcdConfigFile {
                 unknownKeys.append(member.key)
                 continue
             }
-            let text: String = try text(of: member.value, flag)
-            if !text.isEmpty { values[flag.name] = text }
+            do {
+                let text: String = try text(of: member.value, flag)
+                if !text.isEmpty { values[flag.name] = text }
+            } catch {
+                problems.add(error.description)
+            }
         }
     }
 

@@ -1,7 +1,7 @@
 import Basics
 
 extension EtcdFlag {
-    /// Every flag of etcd 3.4 to 3.6, in the order of etcd's help.
+    /// Every flag of etcd 3.4 to 3.6, in the order of etcd's help, and `allow-plaintext`.
     public static let all: [EtcdFlag] = member + clustering + security + others
 
     public static func named(_ name: String) -> EtcdFlag? {
@@ -26,10 +26,13 @@ extension EtcdFlag {
                 + " heartbeat"
         ),
         .ignored("initial-election-tick-advance", "elections begin at once", isSwitch: true),
-        .handled("listen-peer-urls", "one URL; http only on loopback"),
-        .handled("listen-client-urls", "https, unix or unixs; http only on loopback"),
-        .refused(
-            "listen-client-http-urls", "HTTP is served with gRPC on --listen-client-urls"),
+        .handled("listen-peer-urls", "all https or all http"),
+        .handled("listen-client-urls", "https, http, unix or unixs"),
+        .handled("listen-client-http-urls", "more client ports; each serves both HTTP and gRPC"),
+        .handled(
+            "allow-plaintext",
+            "Martlet's own: allows http beyond loopback for clients and peers; also counts beside"
+                + " --config-file", isSwitch: true),
         .ignored("max-snapshots", bySize), .ignored("max-wals", bySize),
         .handled(
             "quota-backend-bytes",
@@ -135,7 +138,7 @@ extension EtcdFlag {
     private static let others: [EtcdFlag] = [
         .ignored("enable-pprof", "use perf", isSwitch: true),
         .ignored("metrics", "all metrics are always on, including call histograms"),
-        .handled("listen-metrics-urls", "serves only /metrics and health; http on loopback"),
+        .handled("listen-metrics-urls", "serves only /metrics and health, also in plaintext"),
         .ignored("logger", "one line for each event on standard error"),
         .ignored("log-outputs", "the log goes to standard error"),
         .ignored("log-output", "the log goes to standard error"),

@@ -26,8 +26,11 @@ public enum EtcdFlagPage {
 
         Each flag has an environment variable, such as `ETCD_INITIAL_CLUSTER`. Flags take
         precedence, and unknown variables are logged. The `--experimental-` prefix is accepted on
-        any flag. Plaintext is allowed only on loopback. Cluster and member ids match those that
-        etcd derives from the same flags.
+        any flag. Cluster and member ids match those that etcd derives from the same flags.
+
+        An `http` client or peer port beyond loopback needs `--allow-plaintext` or
+        `ETCD_ALLOW_PLAINTEXT=true`. Whoever reaches such a peer port can read and change all data,
+        even with authentication on. Metrics ports need no opt-in.
 
         A new cluster needs all its members to start, where etcd needs a majority. A member without
         data asks its peers first. If the cluster has already started, it does not vote until

@@ -20,11 +20,19 @@ public struct EtcdFlags: Sendable {
     public init(
         arguments: [String], environment: [String: String]
     ) throws(Failure) {
+        var problems = Problems()
+        self.init(arguments: arguments, environment: environment, &problems)
+        try problems.check()
+    }
+
+    /// Leaves out what is wrong.
+    init(arguments: [String], environment: [String: String], _ problems: inout Problems) {
         self.environment = environment
-        try read(arguments)
+        var rest = arguments[...]
+        while let argument = rest.popFirst() { problems.take(try read(argument, &rest)) }
         readVariables(environment)
-        if let path = values["config-file"], !path.isEmpty { try readFile(path) }
-        try judge()
+        if let path = values["config-file"], !path.isEmpty { readFile(path, &problems) }
+        judge(&problems)
     }
 
     public static func areGiven(in environment: [String: String]) -> Bool {
@@ -32,30 +40,30 @@ public struct EtcdFlags: Sendable {
     }
 
     /// Go's flags: one dash or two, a value behind `=` or as the next argument.
-    private mutating func read(_ arguments: [String]) throws(Failure) {
-        var rest = arguments[...]
-        while let argument = rest.popFirst() {
-            guard argument.hasPrefix("-"), argument != "-", argument != "--" else {
-                throw Failure(description: "'\(argument)' is not a valid flag")
-            }
-            let body = argument.drop { $0 == "-" }
-            let parts = body.split(separator: "=", maxSplits: 1, omittingEmptySubsequences: false)
-            guard let flag = EtcdFlag.named(String(parts[0])) else {
-                throw Failure(description: "\(argument) is no flag of martlet server or of etcd")
-            }
-            let value: String
-            if parts.count == 2 {
-                value = String(parts[1])
-            } else if flag.isSwitch {
-                value = "true"
-            } else if let next = rest.popFirst() {
-                value = next
-            } else {
-                throw Failure(description: "--\(flag.name) needs a value")
-            }
-            values[flag.name] = value
-            sources[flag.name] = "--\(flag.name)"
+    private mutating func read(
+        _ argument: String, _ rest: inout ArraySlice<String>
+    ) throws(Failure) {
+        guard argument.hasPrefix("-"), argument != "-", argument != "--" else {
+            throw Failure(description: "'\(argument)' is not a valid flag")
         }
+        let body = argument.drop { $0 == "-" }
+        let parts = body.split(separator: "=", maxSplits: 1, omittingEmptySubsequences: false)
+        guard let flag = EtcdFlag.named(String(parts[0])) else {
+            if parts.count == 1, rest.first?.hasPrefix("-") == false { rest.removeFirst() }
+            throw Failure(description: "\(argument) is no flag of martlet server or of etcd")
+        }
+        let value: String
+        if parts.count == 2 {
+            value = String(parts[1])
+        } else if flag.isSwitch {
+            value = "true"
+        } else if let next = rest.popFirst() {
+            value = next
+        } else {
+            throw Failure(description: "--\(flag.name) needs a value")
+        }
+        values[flag.name] = value
+        sources[flag.name] = "--\(flag.name)"
     }
 
     private mutating func readVariables(_ environment: [String: String]) {
@@ -78,26 +86,27 @@ public struct EtcdFlags: Sendable {
         }
     }
 
-    /// As in etcd, the file takes the place of all flags and variables.
-    private mutating func readFile(_ path: String) throws(Failure) {
-        let file = try EtcdConfigFile(path: path)
+    /// As in etcd, the file takes the place of all of etcd's flags and variables.
+    private mutating func readFile(_ path: String, _ problems: inout Problems) {
+        guard let file = problems.take(try EtcdConfigFile(path: path)) else { return }
+        for text in file.problems.texts { problems.add(text) }
+        let optIn = values.removeValue(forKey: "allow-plaintext")
         for name in values.keys.sorted() where name != "config-file" {
             remarks.append("\(source(name)) is ignored: \(source("config-file")) is given")
         }
         remarks += file.unknownKeys.map { "\(path): \($0) is no setting of etcd: ignored" }
         values = file.values
         sources = Dictionary(uniqueKeysWithValues: values.keys.map { ($0, "\(path): \($0)") })
+        if let optIn { values["allow-plaintext"] = optIn }
     }
 
-    private mutating func judge() throws(Failure) {
+    private mutating func judge(_ problems: inout Problems) {
         for flag in EtcdFlag.all {
             guard let value = values[flag.name], !flag.harmless.contains(value) else { continue }
             switch flag.use {
             case .handled: continue
             case .ignored: remarks.append("\(source(flag.name)) is ignored: \(flag.note)")
-            case .refused:
-                throw Failure(
-                    description: "\(source(flag.name)) is not supported: \(flag.note)")
+            case .refused: problems.add("\(source(flag.name)) is not supported: \(flag.note)")
             }
         }
     }

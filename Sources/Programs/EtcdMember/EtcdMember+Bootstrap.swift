@@ -16,7 +16,11 @@ extension EtcdMember {
     package func layOut(
         _ server: ServerOptions, _ log: Logger, until stop: StopLatch
     ) async throws -> ClusterLayout? {
-        if try mustConvert(log), try await convert(server, log, until: stop) == nil { return nil }
+        let (note, folder) = (EtcdFilesNote(directory), SwapFolder(directory))
+        if try await onThread({ try note.mustConvert(scratch: folder.path, log) }) {
+            try await onThread { try Conversion.run(self, server, log, until: stop) }
+            if stop.isRaised { return nil }
+        }
         var layout = try layout()
         if try mustAsk(layout) {
             switch try await ask(layout, server, log, until: stop) {
@@ -28,7 +32,8 @@ extension EtcdMember {
             }
         }
         try directory.write(layout)
-        try noteEtcdFiles()
+        try note.update()
+        try folder.remove()
         return layout
     }
 
@@ -44,30 +49,22 @@ extension EtcdMember {
         return layout.replicas.count > 1
     }
 
-    /// - Parameter staged: the replica that was made of etcd's data, if there is one.
-    /// - Parameter meeting: of such a replica's member with the others.
-    func ask(
-        _ layout: ClusterLayout, bringingDataIn staged: String? = nil,
-        meeting: ConversionMeeting? = nil, _ server: ServerOptions,
-        _ log: Logger, until stop: StopLatch
+    private func ask(
+        _ layout: ClusterLayout, _ server: ServerOptions, _ log: Logger, until stop: StopLatch
     ) async throws -> Bootstrap.Outcome? {
         let group = MultiThreadedEventLoopGroup(numberOfThreads: 1)
         // Nobody waits for connections that the other end is slow to close.
         defer { group.shutdownGracefully { _ in } }
         let number: Int = try own(in: layout).number
         var configuration = ReplicaConfiguration(
-            directory: staged ?? directory.replicaPath(number),
-            clusterID: options.isExisting && staged == nil ? 0 : layout.clusterID,
+            directory: directory.replicaPath(number),
+            clusterID: options.isExisting ? 0 : layout.clusterID,
             name: options.name,
             members: layout.members, tls: server.peerTLS, group: group, seed: 0)
-        configuration.peerListener = server.peerListener
+        configuration.peerListeners = server.peerListeners
         configuration.notice = { log.info("\(options.name): \($0)") }
         let result = await withCheckedContinuation { continuation in
-            BootstrapCall.start(
-                configuration, bringsData: staged != nil, offer: meeting?.offer ?? [],
-                listener: { meeting?.heard($0) },
-                isStopped: { stop.isRaised || meeting?.usersToTake != nil }
-            ) {
+            BootstrapCall.start(configuration, isStopped: { stop.isRaised }) {
                 continuation.resume(returning: $0)
             }
         }

@@ -15,13 +15,19 @@ package struct EtcdMember: Sendable {
     package let directory: DataDirectory
 
     package init(_ flags: EtcdFlags) throws(EtcdFlags.Failure) {
+        var problems = Problems()
+        self.init(flags, &problems)
+        try problems.check()
+    }
+
+    init(_ flags: EtcdFlags, _ problems: inout Problems) {
         self.flags = flags
         directory = DataDirectory(EtcdOptions.dataDirectory(of: flags))
         // A layout that cannot be read is reported when it is needed.
         let hasRun: Bool =
             directory.hasLayout && (try? directory.readLayout())?.isBootstrapped != false
         let hasRunAsEtcd: Bool = (try? EtcdDirectory(directory.path).isPresent()) == true
-        options = try EtcdOptions(flags, isFirstStart: !hasRun && !hasRunAsEtcd)
+        options = EtcdOptions(flags, isFirstStart: !hasRun && !hasRunAsEtcd, &problems)
     }
 
     /// The layout that is in the folder, with this start's addresses, or that of the flags.
@@ -94,7 +100,7 @@ package struct EtcdMember: Sendable {
         }
         server.auth = EtcdAuthOptions(
             tokens: try tokens(), takesCertificateNames: try flags.isOn("client-cert-auth"))
-        server.peerListener = (options.listenPeer.address, options.listenPeer.port)
+        server.peerListeners = options.listenPeers.map { ($0.address, $0.port) }
         if options.listenPeer.isSecure { server.peerTLS = try peerTLS() }
         let isSecure = (options.listenClients + options.listenMetrics).contains(where: \.isSecure)
         let tls = isSecure ? try clientTLS() : nil
@@ -109,7 +115,7 @@ package struct EtcdMember: Sendable {
         return server
     }
 
-    private func tokens() throws(CommandError) -> TokenTable {
+    func tokens() throws(CommandError) -> TokenTable {
         switch options.tokens {
         case .simple(let lifeSeconds): return TokenTable(lifeSeconds: lifeSeconds)
         case .jwt(let jwt):
@@ -138,7 +144,7 @@ package struct EtcdMember: Sendable {
     }
 
     /// As in etcd an authority for clients' certificates is enough to ask for them, on all ports.
-    private func clientTLS() throws -> TLSServerOptions {
+    func clientTLS() throws -> TLSServerOptions {
         let authority = path("trusted-ca-file")
         if authority == nil, try flags.isOn("client-cert-auth") {
             throw CommandError("--client-cert-auth needs --trusted-ca-file")
@@ -152,14 +158,16 @@ package struct EtcdMember: Sendable {
         return tls
     }
 
-    private func peerTLS() throws -> ReplicaConfiguration.PeerTLS {
+    func peerTLS() throws -> ReplicaConfiguration.PeerTLS {
         ReplicaConfiguration.PeerTLS(
             authorityPEM: try peerAuthority(),
             certificate: try certificate("peer-cert-file", "peer-key-file"))
     }
 
     /// Whether the peer port has TLS but no authority, so that no peer can connect.
-    package var trustsNoPeer: Bool { options.listenPeer.isSecure && path("peer-trusted-ca-file") == nil }
+    package var trustsNoPeer: Bool {
+        options.listenPeer.isSecure && path("peer-trusted-ca-file") == nil
+    }
 
     /// Peers always authenticate, so only a member without peers can do without an authority. It
     /// gets one that has signed nothing and whose key is discarded.
@@ -183,7 +191,7 @@ package struct EtcdMember: Sendable {
     }
 
     /// An empty value is none, as in etcd.
-    private func path(_ flag: String) -> String? {
+    func path(_ flag: String) -> String? {
         flags.values[flag].flatMap { $0.isEmpty ? nil : $0 }
     }
 }

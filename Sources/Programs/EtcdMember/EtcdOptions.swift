@@ -14,7 +14,9 @@ public struct EtcdOptions: Sendable {
 
     public var name: String
     public var dataDirectory: String
-    public var listenPeer: EtcdURL
+    /// Never empty, and all of one scheme.
+    public var listenPeers: [EtcdURL]
+    public var listenPeer: EtcdURL { listenPeers[0] }
     public var listenClients: [EtcdURL]
     public var listenMetrics: [EtcdURL]
     public var advertiseClients: [String]
@@ -45,61 +47,82 @@ public struct EtcdOptions: Sendable {
 
     /// - Parameter isFirstStart: if not, the flags say nothing of the other members.
     public init(_ flags: EtcdFlags, isFirstStart: Bool = true) throws(EtcdFlags.Failure) {
-        name = flags.text("name", default: "default")
+        var problems = Problems()
+        self.init(flags, isFirstStart: isFirstStart, &problems)
+        try problems.check()
+    }
+
+    /// Has a default in the place of each value that is wrong.
+    init(_ flags: EtcdFlags, isFirstStart: Bool, _ problems: inout Problems) {
+        let name = flags.text("name", default: "default")
+        self.name = name
         dataDirectory = Self.dataDirectory(of: flags)
-        let peers = try flags.urls("listen-peer-urls", default: "http://localhost:2380")
-        guard peers.count == 1 else {
-            throw EtcdFlags.Failure(
-                description: "\(flags.source("listen-peer-urls")): one URL is supported")
-        }
-        listenPeer = peers[0]
-        listenClients = try flags.urls("listen-client-urls", default: "http://localhost:2379")
-        listenMetrics = try flags.urls("listen-metrics-urls", default: "")
-        advertiseClients = try flags.urls(
-            "advertise-client-urls", default: "http://localhost:2379"
-        ).map(\.text)
-        try flags.requireLoopbackIfPlain(peers, "listen-peer-urls")
-        try flags.requireLoopbackIfPlain(listenClients, "listen-client-urls")
-        try flags.requireLoopbackIfPlain(listenMetrics, "listen-metrics-urls")
-        for url in listenClients where url.isSecure && url.port != 0 {
-            var plain: EtcdURL = url
-            plain.isSecure = false
-            guard listenClients.contains(plain) else { continue }
-            throw EtcdFlags.Failure(
-                description: "\(flags.source("listen-client-urls")): port \(url.port) cannot serve"
-                    + " both http and https; give each its own")
-        }
+        listenPeers = Self.peerListeners(flags, &problems)
+        listenClients = Self.clientListeners(flags, &problems)
+        listenMetrics = problems.take(try flags.urls("listen-metrics-urls", default: "")) ?? []
+        advertiseClients =
+            problems.take(
+                try flags.urls("advertise-client-urls", default: "http://localhost:2379")
+                    .map(\.text)) ?? []
         if isFirstStart {
-            (members, clusterID) = try Self.cluster(flags, name)
+            (members, clusterID) = problems.take(try Self.cluster(flags, name)) ?? ([], 0)
         } else {
-            (members, clusterID) = (try Self.ownMember(flags, name), 0)
+            (members, clusterID) = (problems.take(try Self.ownMember(flags, name)) ?? [], 0)
         }
-        switch flags.text("initial-cluster-state", default: "new") {
-        case "new": isExisting = false
-        case "existing": isExisting = true
-        case let other:
-            throw EtcdFlags.Failure(
-                description: "\(flags.source("initial-cluster-state")): \(other) is neither new"
-                    + " nor existing")
+        let state = flags.text("initial-cluster-state", default: "new")
+        isExisting = state == "existing"
+        if !isExisting, state != "new" {
+            problems.add(
+                "\(flags.source("initial-cluster-state")): \(state) is neither new nor existing")
         }
-        (heartbeatMilliseconds, electionMilliseconds) = try Self.times(flags)
-        quotaBytes = UInt64(max(0, try flags.number("quota-backend-bytes") ?? 0))
-        requestBytesMax = try Self.limit(
-            flags, "max-request-bytes", default: Limits.requestBytesMax,
-            ceiling: Limits.requestBytesCeiling)
-        transactionOperationsMax = try Self.limit(
-            flags, "max-txn-ops", default: Limits.transactionOperationsMax,
-            ceiling: Limits.transactionOperationsCeiling)
-        concurrentStreamsMax = try Self.streams(flags)
-        compaction = try AutoCompaction(flags)
-        corruptCheckMilliseconds = try Self.period(flags, "corrupt-check-time", takesZero: true)
-        progressMilliseconds = try Self.period(
-            flags, "watch-progress-notify-interval", takesZero: false)
-        tokens = try EtcdTokens(flags)
-        tlsPolicy = try EtcdTLSPolicy(flags)
-        for url in peers + members.map(\.peerURL) where url.socketPath != nil {
-            throw EtcdFlags.Failure(description: "\(url.text): peers need http or https")
+        (heartbeatMilliseconds, electionMilliseconds) =
+            problems.take(try Self.times(flags)) ?? (nil, nil)
+        quotaBytes = UInt64(max(0, problems.take(try flags.number("quota-backend-bytes")) ?? 0))
+        requestBytesMax =
+            problems.take(
+                try Self.limit(flags, "max-request-bytes", ceiling: Limits.requestBytesCeiling))
+            ?? Limits.requestBytesMax
+        transactionOperationsMax =
+            problems.take(
+                try Self.limit(flags, "max-txn-ops", ceiling: Limits.transactionOperationsCeiling))
+            ?? Limits.transactionOperationsMax
+        concurrentStreamsMax = problems.take(try Self.streams(flags)) ?? .max
+        compaction = problems.take(try AutoCompaction(flags))
+        corruptCheckMilliseconds = problems.take(
+            try Self.period(flags, "corrupt-check-time", takesZero: true))
+        progressMilliseconds = problems.take(
+            try Self.period(flags, "watch-progress-notify-interval", takesZero: false))
+        tokens =
+            problems.take(try EtcdTokens(flags)) ?? .simple(lifeSeconds: TokenTable.lifeSeconds)
+        tlsPolicy = problems.take(try EtcdTLSPolicy(flags)) ?? EtcdTLSPolicy()
+        for url in listenPeers + members.map(\.peerURL) where url.socketPath != nil {
+            problems.add("\(url.text): peers need http or https")
         }
+    }
+
+    private static func peerListeners(_ flags: EtcdFlags, _ problems: inout Problems) -> [EtcdURL] {
+        let (name, fallback) = ("listen-peer-urls", EtcdURL(localPort: 2380))
+        let urls: [EtcdURL] = flags.listeners(name, default: fallback.text, &problems)
+        if flags.list(name, default: fallback.text).isEmpty {
+            problems.add("\(flags.source(name)) needs a URL")
+        } else if Set(urls.map(\.isSecure)).count > 1 {
+            problems.add("\(flags.source(name)) mixes http and https")
+        }
+        return urls.isEmpty ? [fallback] : urls
+    }
+
+    /// etcd splits HTTP from gRPC for the sake of Go's scheduling. Here each port serves both.
+    private static func clientListeners(_ flags: EtcdFlags, _ problems: inout Problems) -> [EtcdURL]
+    {
+        let urls: [EtcdURL] = flags.listeners(
+            "listen-client-urls", default: "http://localhost:2379", &problems)
+        let more: [EtcdURL] = flags.listeners("listen-client-http-urls", default: "", &problems)
+        for url in more where urls.contains(where: url.sharesPort) {
+            problems.add(
+                "\(flags.source("listen-client-http-urls")): the port of \(url.text) is also in"
+                    + " --listen-client-urls")
+        }
+        return urls + more
     }
 
     /// This member at the peer URL that the flags give it, if they do.
@@ -180,9 +203,9 @@ public struct EtcdOptions: Sendable {
     }
 
     private static func limit(
-        _ flags: EtcdFlags, _ name: String, default fallback: Int, ceiling: Int
-    ) throws(EtcdFlags.Failure) -> Int {
-        guard let number = try flags.number(name) else { return fallback }
+        _ flags: EtcdFlags, _ name: String, ceiling: Int
+    ) throws(EtcdFlags.Failure) -> Int? {
+        guard let number = try flags.number(name) else { return nil }
         guard 1...Int64(ceiling) ~= number else {
             throw EtcdFlags.Failure(
                 description: "\(flags.source(name)): \(number) is not within 1 and \(ceiling)")

@@ -15,6 +15,10 @@ public struct EtcdTLSPolicy: Sendable, Hashable {
         "TLS_ECDHE_RSA_WITH_AES_128_CBC_SHA256", "TLS_ECDHE_ECDSA_WITH_AES_128_CBC_SHA256",
     ]
 
+    init() {
+        (versions, cipherSuites) = (.tls12 ... .tls13, [])
+    }
+
     init(_ flags: EtcdFlags) throws(EtcdFlags.Failure) {
         var lowest: TLSServerOptions.Version = try Self.version(flags, "tls-min-version") ?? .tls12
         let highest: TLSServerOptions.Version = try Self.version(flags, "tls-max-version") ?? .tls13

@@ -6,6 +6,11 @@ public struct EtcdURL: Sendable, Hashable {
     /// Of `unix://PATH` or `unixs://PATH`. As in etcd, `unix://HOST:PORT` is a file of that name.
     public var socketPath: String?
 
+    /// In plaintext on loopback.
+    init(localPort: Int) {
+        (isSecure, host, port) = (false, "localhost", localPort)
+    }
+
     /// Nil unless the text is a URL that can be dialled.
     public init?(_ text: some StringProtocol) {
         self.init(text, takesAnyPort: false)
@@ -44,13 +49,19 @@ public struct EtcdURL: Sendable, Hashable {
     }
 
     /// What to bind: names of this machine become its address.
-    public var address: String { host == "localhost" ? "127.0.0.1" : host }
+    public var address: String {
+        host == "localhost" ? "127.0.0.1" : host.filter { $0 != "[" && $0 != "]" }
+    }
 
-    public var isLoopback: Bool { address.hasPrefix("127.") || address == "[::1]" }
+    func sharesPort(with other: EtcdURL) -> Bool {
+        port != 0 && port == other.port && address == other.address
+    }
+
+    public var isLoopback: Bool { address.hasPrefix("127.") || address == "::1" }
 }
 
 extension EtcdFlags {
-    /// URLs between commas. Plaintext is for loopback.
+    /// URLs between commas.
     public func urls(_ name: String, default fallback: String) throws(Failure) -> [EtcdURL] {
         // Peers must know each other's ports.
         let takesAnyPort: Bool = !name.contains("peer")
@@ -65,11 +76,27 @@ extension EtcdFlags {
         return urls
     }
 
-    func requireLoopbackIfPlain(_ urls: [EtcdURL], _ name: String) throws(Failure) {
-        for url in urls where !url.isSecure && !url.isLoopback {
-            throw Failure(
-                description: "\(source(name)): \(url.text) is plaintext beyond loopback; use https"
-                    + " with certificates")
+    /// Where to listen, each place once. Plaintext beyond loopback needs the opt-in.
+    func listeners(_ name: String, default fallback: String, _ problems: inout Problems)
+        -> [EtcdURL]
+    {
+        let isAllowed: Bool = problems.take(try isOn("allow-plaintext")) ?? false
+        var distinct: [EtcdURL] = []
+        for url in problems.take(try urls(name, default: fallback)) ?? [] {
+            if !url.isSecure, !url.isLoopback, !isAllowed {
+                problems.add(
+                    "\(source(name)): \(url.text) is plaintext beyond loopback; use https with"
+                        + " certificates, or pass --allow-plaintext")
+            }
+            guard let same = distinct.first(where: url.sharesPort) else {
+                distinct.append(url)
+                continue
+            }
+            guard same.isSecure != url.isSecure else { continue }
+            problems.add(
+                "\(source(name)): port \(url.port) cannot serve both http and https; give each its"
+                    + " own")
         }
+        return distinct
     }
 }

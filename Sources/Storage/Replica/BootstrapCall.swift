@@ -1,4 +1,4 @@
-public import Basics
+import Basics
 public import ReplicaCore
 
 /// Asks the other members, before a replica with an empty directory starts, whether their cluster
@@ -10,20 +10,16 @@ public enum BootstrapCall {
 
     /// - Parameters:
     ///   - configuration: that of the replica; its cluster id is 0 if it never begins a cluster.
-    ///   - bringsData: as `Bootstrap` has it. A member that has other data is a failure then.
-    ///   - offer: what this member's answers carry as `PeerStanding.offer`.
-    ///   - listener: is told what another member said, before anything follows from it.
     ///   - isStopped: looked at several times a second; then nil is answered.
     ///   - done: called once, on a thread of its own, when the port is free again.
     public static func start(
-        _ configuration: ReplicaConfiguration, bringsData: Bool = false, offer: Bytes = [],
-        listener: (@Sendable (PeerStanding) -> Void)? = nil,
+        _ configuration: ReplicaConfiguration,
         isStopped: @escaping @Sendable () -> Bool,
         done: @escaping @Sendable (Result<Bootstrap.Outcome?, ReplicaFailure>) -> Void
     ) {
         _ = OSThread.start("bootstrap") {
             do throws(ReplicaFailure) {
-                done(.success(try settle(configuration, bringsData, offer, listener, isStopped)))
+                done(.success(try settle(configuration, isStopped)))
             } catch {
                 done(.failure(error))
             }
@@ -31,8 +27,7 @@ public enum BootstrapCall {
     }
 
     private static func settle(
-        _ configuration: ReplicaConfiguration, _ bringsData: Bool, _ offer: Bytes,
-        _ listener: ((PeerStanding) -> Void)?, _ isStopped: () -> Bool
+        _ configuration: ReplicaConfiguration, _ isStopped: () -> Bool
     ) throws(ReplicaFailure) -> Bootstrap.Outcome? {
         let directory = ReplicaDirectory(configuration.directory)
         // Until the port is free again.
@@ -40,16 +35,13 @@ public enum BootstrapCall {
         defer { withExtendedLifetime(lock) {} }
         var bootstrap = Bootstrap(
             clusterID: configuration.clusterID, name: configuration.name,
-            members: configuration.members, bringsData: bringsData)
+            members: configuration.members)
         let heard = Mailbox<PeerStanding>(limit: .max)
         let transport = try PeerTransport.start(
             configuration, identity: 0, isNew: configuration.clusterID != 0,
-            directory: directory, inbox: Mailbox(limit: 0)
-        ) {
-            heard.sendAlways($0)
-        }
+            directory: directory, inbox: Mailbox(limit: 0), heard: { heard.sendAlways($0) })
         defer { transport.stop() }
-        transport.ask(bootstrap.missing, offering: offer)
+        transport.ask(bootstrap.missing)
         let start = MonotonicTime.now()
         var told = ""
         var batch: [PeerStanding] = []
@@ -62,11 +54,7 @@ public enum BootstrapCall {
             }
             heard.take(into: &batch, until: now.advanced(milliseconds: pollMilliseconds))
             for standing in batch {
-                listener?(standing)
                 if let outcome = bootstrap.heard(standing) { return outcome }
-            }
-            guard !bringsData || !bootstrap.isAtOdds else {
-                throw ReplicaFailure(.foreignDirectory, "another member has other data, or none")
             }
         }
         return nil

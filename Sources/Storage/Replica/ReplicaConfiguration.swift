@@ -23,7 +23,7 @@ public import ReplicaCore
     /// For the calls before a replica starts; a running one has an event loop of its own.
     public var group: any EventLoopGroup
     /// Where to listen for peers, if that is not the address that they dial.
-    public var peerListener: (host: String, port: Int)?
+    public var peerListeners: [(host: String, port: Int)] = []
     /// False for a replica that never has peers.
     public var listensForPeers = true
     /// While the keyspace file is no larger, reads of one key are served where they come in instead

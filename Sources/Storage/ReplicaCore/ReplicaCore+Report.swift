@@ -13,8 +13,8 @@ extension ReplicaCore {
         report.membership = cluster.membership
         if raft.lost != nil { report.problem = "repairing its log from the other members" }
         let followers: [MemberProgress] = raft.progress
-        report.entries = addressed.members.map { member in
-            var entry = MemberReport.Entry(dialled(member))
+        report.entries = peers.addressed.members.map { member in
+            var entry = MemberReport.Entry(peers.dialled(member))
             let priority: Int8 =
                 member.id == memberID ? settings.leaderPriority : self.priority(of: member.id)
             entry.isWitness = priority < 0

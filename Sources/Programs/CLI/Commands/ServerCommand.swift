@@ -208,14 +208,15 @@ struct ServerCommand: AsyncParsableCommand {
             options: options)
     }
 
+    /// The flags that describe a member as etcd's do.
+    var memberArguments: [String] { etcdFlags + (dataDir.map { ["--data-dir", $0] } ?? []) }
+
     /// A member as etcd's flags and variables describe it; nil if `stop` comes before it is clear
     /// what it is in its cluster.
     private func memberProcess(
         _ link: SupervisorLink?, until stop: StopLatch
     ) async throws -> ServerProcess? {
-        var arguments = etcdFlags
-        if let dataDir { arguments += ["--data-dir", dataDir] }
-        let flags = try EtcdFlags(arguments: arguments, environment: Self.environment())
+        let flags = try EtcdFlags(arguments: memberArguments, environment: Self.environment())
         let log = Logger.process
         for remark in flags.remarks { log.info(remark) }
         let member = try EtcdMember(flags)

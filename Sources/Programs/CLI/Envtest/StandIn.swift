@@ -61,7 +61,7 @@ enum StandIn: String, CaseIterable {
         for remark in flags.remarks { log.info(remark) }
         let member = try EtcdMember(flags)
         var options: ServerOptions = try member.serverOptions()
-        if arguments.contains(where: anyPeerPort.contains) { options.peerListener?.port = 0 }
+        if arguments.contains(where: anyPeerPort.contains) { options.peerListeners[0].port = 0 }
         guard let layout = try await member.layOut(options, log, until: stop) else { return nil }
         return ServerProcess(
             directory: member.directory, layout: layout, replica: try member.own(in: layout),

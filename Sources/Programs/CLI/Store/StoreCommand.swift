@@ -13,7 +13,7 @@ struct StoreCommand: ParsableCommand {
         subcommands: [
             StoreGet.self, StorePut.self, StoreDelete.self, StoreWatch.self, StoreCompact.self,
             StoreStatusCommand.self, StoreMember.self, StoreTransferLeader.self, StoreSnapshot.self,
-            StoreRecover.self, StoreImport.self, StoreExport.self,
+            StoreRecover.self, StoreImport.self, StoreExport.self, StoreCheckSwap.self,
             StoreScrub.self, StoreDefrag.self, StoreAlarm.self,
         ])
 }

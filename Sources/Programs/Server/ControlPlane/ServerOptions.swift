@@ -37,7 +37,7 @@ package struct ServerOptions: Sendable {
     package var clientPorts: [Port]?
     /// Where `/metrics` and the health pages are served alone.
     package var metricsPorts: [Port] = []
-    package var peerListener: (host: String, port: Int)?
+    package var peerListeners: [(host: String, port: Int)] = []
     /// nil: the certificates of the layout.
     package var peerTLS: ReplicaConfiguration.PeerTLS?
     package var compaction: AutoCompaction?

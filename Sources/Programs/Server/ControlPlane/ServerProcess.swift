@@ -134,7 +134,7 @@ package struct ServerProcess {
         configuration.entryBytesInMemoryMax = MemoryLimit.entryBytes
         // Applied entries serve only followers. One that joins later can read the log's files.
         if !layout.isStoreOnly, layout.members.count == 1 { configuration.entriesInMemoryMax = 500 }
-        configuration.peerListener = options.peerListener
+        configuration.peerListeners = options.peerListeners
         configuration.restsWhenIdle = options.heartbeatMilliseconds == nil
         if let heartbeat = options.heartbeatMilliseconds {
             configuration.heartbeatMilliseconds = heartbeat

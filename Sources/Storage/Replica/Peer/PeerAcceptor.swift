@@ -212,6 +212,9 @@ final class PeerAcceptor: ChannelInboundHandler {
     /// be the last thing that the replica wanted to know before it begins, and hangs up.
     private func answer(_ hello: PeerHello, _ context: ChannelHandlerContext) {
         state = .ended
+        if let offer = transport.offer {
+            return offer.answer(hello, as: transport.standing, on: context.channel)
+        }
         write(.standing, transport.standing.encoded(), context)
         context.close(promise: nil)
         transport.heard(

@@ -33,7 +33,8 @@ struct PeerDialler: Sendable {
         }
         // An address needs no resolver, and so no thread of one.
         if let address = try? SocketAddress(
-            ipAddress: member.peerHost, port: member.peerPort)
+            ipAddress: PeerAddress(member.peerAddress)?.host ?? member.peerHost,
+            port: member.peerPort)
         {
             return bootstrap.connect(to: address)
         }

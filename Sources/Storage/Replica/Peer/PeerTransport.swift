@@ -22,7 +22,9 @@ final class PeerTransport: Sendable {
     let notice: @Sendable (String) -> Void
     /// Of all links: a batch for every peer costs one wake-up.
     let loop: PeerLoop
-    private let listener: (any Channel)?
+    let listeners: [any Channel]
+    /// Of a `PeerMeeting`.
+    let offer: PeerMeeting.Offer?
 
     private struct State {
         /// 0 while this replica waits for its replacement.
@@ -31,7 +33,6 @@ final class PeerTransport: Sendable {
         var joinToken: UInt64 = 0
         /// Whether this is one of those that the cluster begins with, and has promised nothing yet.
         var isNew: Bool
-        var offer: Bytes = []
         /// Sorted by member id.
         var links: [PeerLink] = []
         /// With the member that said hello; 0 before that.
@@ -50,7 +51,8 @@ final class PeerTransport: Sendable {
     static func start(
         _ configuration: ReplicaConfiguration, identity: UInt64, isNew: Bool,
         directory: ReplicaDirectory, inbox: Mailbox<ReplicaInput>,
-        heard: @escaping @Sendable (PeerStanding) -> Void = { _ in }
+        heard: @escaping @Sendable (PeerStanding) -> Void = { _ in },
+        offer: PeerMeeting.Offer? = nil
     ) throws(ReplicaFailure) -> PeerTransport {
         guard let own = configuration.members.first(where: { $0.name == configuration.name }) else {
             throw ReplicaFailure(nil, "\(configuration.name) is not a member of the cluster")
@@ -85,29 +87,30 @@ final class PeerTransport: Sendable {
         for (option, value) in PeerSocket.options {
             bootstrap = bootstrap.childChannelOption(option, value: value)
         }
-        let listener: (any Channel)?
-        let (host, port) = configuration.peerListener ?? (own.peerHost, own.peerPort)
-        do {
-            listener =
-                configuration.listensForPeers
-                ? try bootstrap.bind(host: host, port: port).wait() : nil
-        } catch {
-            throw ReplicaFailure(nil, "cannot listen for peers on \(host):\(port): \(error)")
+        var listeners: [any Channel] = []
+        var addresses = configuration.peerListeners
+        if addresses.isEmpty { addresses = [(own.peerHost, own.peerPort)] }
+        for (host, port) in addresses where configuration.listensForPeers {
+            do { listeners.append(try bootstrap.bind(host: host, port: port).wait()) } catch {
+                for listener in listeners { try? listener.close().wait() }
+                throw ReplicaFailure(nil, "cannot listen for peers on \(host):\(port): \(error)")
+            }
         }
         let transport = PeerTransport(
             configuration, own, State(ownID: identity, isNew: isNew), directory, inbox, tls,
-            listener, loop, heard)
+            listeners, loop, heard, offer)
         owner.withLock { $0 = transport }
         // The listener's handlers hold the transport, which holds the listener: ended by `stop`.
-        listener?.closeFuture.whenComplete { _ in owner.withLock { $0 = nil } }
+        listeners.last?.closeFuture.whenComplete { _ in owner.withLock { $0 = nil } }
         return transport
     }
 
     private init(
         _ configuration: ReplicaConfiguration, _ own: ReplicaMember, _ initial: State,
         _ directory: ReplicaDirectory, _ inbox: Mailbox<ReplicaInput>, _ tls: PeerTLS?,
-        _ listener: (any Channel)?, _ loop: any EventLoop,
-        _ heard: @escaping @Sendable (PeerStanding) -> Void
+        _ listeners: [any Channel], _ loop: any EventLoop,
+        _ heard: @escaping @Sendable (PeerStanding) -> Void,
+        _ offer: PeerMeeting.Offer?
     ) {
         clusterID = configuration.clusterID
         self.own = own
@@ -117,7 +120,8 @@ final class PeerTransport: Sendable {
         self.tls = tls
         progress = configuration.progress
         budget = configuration.budget
-        self.listener = listener
+        self.listeners = listeners
+        self.offer = offer
         notice = configuration.settings.notice
         state = Locked(initial)
         self.heard = heard
@@ -191,7 +195,7 @@ final class PeerTransport: Sendable {
     // MARK: Before the replica begins
 
     /// Asks these members who they are, again and again until `stop`.
-    func ask(_ members: [ReplicaMember], offering offer: Bytes) {
+    func ask(_ members: [ReplicaMember]) {
         let links = members.map { member in
             makeLink(
                 to: member,
@@ -199,17 +203,13 @@ final class PeerTransport: Sendable {
                     clusterID: clusterID, from: own, to: member.id, toName: member.name, token: 0,
                     purpose: .question))
         }
-        state.withLock { ($0.links, $0.offer) = (links, offer) }
+        state.withLock { $0.links = links }
     }
 
     /// What this replica answers to such a question.
     var standing: PeerStanding {
-        let (id, isNew, offer) = state.withLock { ($0.ownID, $0.isNew, $0.offer) }
-        if isNew {
-            var standing = PeerStanding(clusterID: clusterID, memberID: own.id, phase: .new)
-            standing.offer = offer
-            return standing
-        }
+        let (id, isNew) = state.withLock { ($0.ownID, $0.isNew) }
+        if isNew { return PeerStanding(clusterID: clusterID, memberID: own.id, phase: .new) }
         return PeerStanding(
             clusterID: clusterID, memberID: id, phase: id == 0 ? .waiting : .member)
     }
@@ -347,7 +347,7 @@ final class PeerTransport: Sendable {
             return (state.links, state.accepted.map(\.channel))
         }
         for link in links { link.close() }
-        try? listener?.close().wait()
+        for listener in listeners { try? listener.close().wait() }
         for channel in accepted { channel.close(promise: nil) }
     }
 }

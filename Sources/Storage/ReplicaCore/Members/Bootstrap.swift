@@ -21,38 +21,21 @@ public struct Bootstrap: Sendable {
     /// Somebody is about to begin another cluster.
     public private(set) var isAtOdds = false
 
-    private let bringsData: Bool
-
-    /// - Parameters:
-    ///   - clusterID: 0 for a member of a cluster that exists: it never begins one, and asks which
-    ///     it is.
-    ///   - bringsData: all members begin with the same data, of which `clusterID` is a digest.
-    public init(clusterID: UInt64, name: String, members: [ReplicaMember], bringsData: Bool = false)
-    {
-        self.bringsData = bringsData
+    /// - Parameter clusterID: 0 for a member of a cluster that exists: it never begins one, and
+    ///   asks which it is.
+    public init(clusterID: UInt64, name: String, members: [ReplicaMember]) {
         self.clusterID = clusterID
         missing = members.filter { $0.name != name }
-    }
-
-    /// Whether two digests of data differ at most in the 24 bits that stand for the users.
-    public static func haveSameKeys(_ one: UInt64, _ other: UInt64) -> Bool {
-        one >> 24 == other >> 24
     }
 
     /// Another member said this of itself. Answers nil until something follows.
     public mutating func heard(_ standing: PeerStanding) -> Outcome? {
         switch standing.phase {
-        case .member where bringsData && !missing.contains(where: { $0.id == standing.memberID }):
-            // It was heard as new, and has merely begun first. This member is needed for a quorum.
-            return nil
         case .member:
             return .belongs(clusterID: standing.clusterID)
         case .new where clusterID != 0 && standing.clusterID == clusterID:
             missing.removeAll { $0.id == standing.memberID }
             return missing.isEmpty ? .begins : nil
-        case .new where bringsData && Self.haveSameKeys(standing.clusterID, clusterID):
-            // One of the two takes over the users that the first member offers, and asks again.
-            return nil
         case .new:
             isAtOdds = isAtOdds || clusterID != 0 && standing.clusterID != 0
             return nil

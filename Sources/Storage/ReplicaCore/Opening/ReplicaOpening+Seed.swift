@@ -1,24 +1,26 @@
 import Keyspace
-import Raft
+public import Raft
 import WriteAheadLog
 
 extension ReplicaOpening {
     /// Lays out a replica that has never run, from a snapshot file: the first start of a cluster
     /// restored from it. Every member of the new cluster is laid out alike; the log begins behind
-    /// the snapshot's entry.
+    /// the snapshot's entry. Without a `membership`, all vote.
     public static func seed(
         directory path: String, snapshot: String, clusterID: UInt64, name: String,
-        members: [ReplicaMember]
+        members: [ReplicaMember], membership: Membership? = nil
     ) throws(ReplicaFailure) {
         guard let own = members.first(where: { $0.name == name }) else {
             throw ReplicaFailure(nil, "\(name) is not a member of the cluster")
         }
+        var cluster = ClusterMembers(initial: members)
+        if let membership { cluster.membership = membership }
         let directory = ReplicaDirectory(path)
         try directory.prepare()
         do {
             let header = try SnapshotFile.restore(
                 snapshot, into: directory.keyspace,
-                membership: ClusterMembers(initial: members).encoded())
+                membership: cluster.encoded())
             try saveOwnSnapshot(directory, clusterID: clusterID)
             let (log, _) = try WriteAheadLog.open(
                 DirectoryLogFiles(path: directory.log), clusterID: clusterID)

@@ -17,7 +17,7 @@ public struct PeerStanding: Sendable, Hashable {
     /// 0 while it waits.
     public var memberID: UInt64
     public var phase: Phase
-    /// Of a new member that brings data: the part of it that the others may take over.
+    /// Of a new member that brings data: its report, or the piece that was asked for.
     public var offer: Bytes = []
 
     public init(clusterID: UInt64, memberID: UInt64, phase: Phase) {
