@@ -87,6 +87,18 @@ class ClusterFileTests(unittest.TestCase):
         self.assertEqual(lines(live, "objects", "wd")[0]["object"]["spec"], {"size": 3})
         kubectl("apply", "-f-", input=dump(self.backup, "objects", "-n", "shop", "-ojson").out)
 
+    def test_manifests_leave_out_the_addresses_of_the_old_cluster(self):
+        items = json.loads(dump(self.backup, "objects", "-ojson").out)["items"]
+        names = {item["metadata"]["name"] for item in items}
+        self.assertEqual(names & {"site", "kube-dns", "kubernetes"}, {"site"})
+
+    def test_a_cut_keyspace_is_not_called_whole(self):
+        with open(self.cluster.directory + "/replica-1/keyspace/data.mdb", "rb") as file:
+            (self.folder / "cut.mdb").write_bytes(file.read(8192))
+        found = dump(self.folder / "cut.mdb", "keys", check=False)
+        self.assertEqual(found.code, 1, found)
+        self.assertIn("keys may be missing", found.err)
+
     def test_secrets_are_hidden_and_cannot_be_applied_so(self):
         self.cluster.kubectl("annotate", "secret/key", "-n", "shop", "copy=hunter2")
         live = self.cluster.directory

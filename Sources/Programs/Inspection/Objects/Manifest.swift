@@ -55,6 +55,8 @@ enum Manifest {
         return OldClusterParts.reason(for: kind) != nil
             || OldClusterParts.reason(for: object) != nil
             || dependents.contains(kind) && object.controllerOwner != nil
+            || kind == .endpointSlice && object.namespace == "kube-system"
+                && object.name == "kube-dns"
             || kind == .configMap && object.name == "kube-root-ca.crt"
             || kind == .endpoints && object.label("endpoints.kubernetes.io/managed-by") != nil
             || kind == .serviceAccount && object.name == "default"

@@ -245,10 +245,10 @@ final class Source {
             opened = try Self.unpack(file, in: folder)
             return salvage
         }
-        let isWhole: Bool = snapshot == nil || salvage.entriesLost == 0
+        // A change is known to be lost only if an intact part refers to it.
         let lost =
             salvage.lost.isEmpty
-            ? (isWhole ? "which is all" : "where keys may be missing or out of date")
+            ? "where keys may be missing or out of date"
             : "without \(salvage.lost.count) changes that are known to be lost"
         Output.complain("martlet-dump: \(error); shown is what is intact of \(path), \(lost)")
     }
