@@ -57,6 +57,13 @@ def serializable_status(etcd):
             return None
 
 
+def page(etcd, path):
+    with contextlib.closing(http.client.HTTPConnection(etcd.host, etcd.port, timeout=20)) as link:
+        link.request("GET", path)
+        answer = link.getresponse()
+        return answer.status, answer.read().decode()
+
+
 class SwapEtcd(unittest.TestCase):
     def log(self, etcd, index):
         return pathlib.Path(etcd.path(f"m{index}.log")).read_text()
@@ -122,6 +129,8 @@ class SwapEtcd(unittest.TestCase):
         stop_all(etcd)
         swap(etcd, 0, 1)
         wait_for("a reason", lambda: "it waits for m2 at" in self.log(etcd, 0))
+        self.assertEqual(page(etcd, "/livez"), (200, "ok\n"))
+        self.assertEqual(page(etcd, "/readyz"), (503, "converting etcd's data\n"))
         etcd.kill(0, signal.SIGTERM)
         etcd.kill(1)
         swap(etcd)

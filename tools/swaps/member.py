@@ -87,7 +87,7 @@ class Member:
             return probe.connect_ex(("127.0.0.1", self.peer_port)) == 0
 
     def is_ready(self) -> bool:
-        return "ready to serve client requests" in self.log.read_text()
+        return "published local member" in self.log.read_text()
 
     def send(self, path: str, request: Message, token: str | None = None) -> None:
         token = self.token if token is None else token

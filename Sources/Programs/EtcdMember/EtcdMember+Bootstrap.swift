@@ -18,7 +18,9 @@ extension EtcdMember {
     ) async throws -> ClusterLayout? {
         let (note, folder) = (EtcdFilesNote(directory), SwapFolder(directory))
         if try await onThread({ try note.mustConvert(scratch: folder.path, log) }) {
-            try await onThread { try Conversion.run(self, server, log, until: stop) }
+            try await server.answeringProbes(during: "converting etcd's data", log: log) {
+                try await onThread { try Conversion.run(self, server, log, until: stop) }
+            }
             if stop.isRaised { return nil }
         }
         var layout = try layout()

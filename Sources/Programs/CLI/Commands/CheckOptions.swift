@@ -4,7 +4,9 @@ import ArgumentParser
 struct CheckOptions: ParsableArguments {
     /// etcd's name; there it is off by default.
     @Option(help: "Interval between replica hash checks, such as 10m; 0s disables them.")
-    var corruptCheckTime = "20s"
+    var corruptCheckTime = CheckOptions.usualTime
+
+    private static let usualTime: String = "20s"
 
     func validate() throws {
         guard corruptCheckMilliseconds != nil else {
@@ -18,4 +20,10 @@ struct CheckOptions: ParsableArguments {
 
     /// The same flags for a child.
     var arguments: [String] { ["--corrupt-check-time", corruptCheckTime] }
+
+    /// The same in etcd's units. The default is left out, so that etcd's variable can act.
+    var etcdArguments: [String] {
+        guard corruptCheckTime != Self.usualTime, let corruptCheckMilliseconds else { return [] }
+        return ["--corrupt-check-time", "\(corruptCheckMilliseconds / 1000)s"]
+    }
 }

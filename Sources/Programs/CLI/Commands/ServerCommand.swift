@@ -209,7 +209,9 @@ struct ServerCommand: AsyncParsableCommand {
     }
 
     /// The flags that describe a member as etcd's do.
-    var memberArguments: [String] { etcdFlags + (dataDir.map { ["--data-dir", $0] } ?? []) }
+    var memberArguments: [String] {
+        etcdFlags + (dataDir.map { ["--data-dir", $0] } ?? []) + checks.etcdArguments
+    }
 
     /// A member as etcd's flags and variables describe it; nil if `stop` comes before it is clear
     /// what it is in its cluster.
