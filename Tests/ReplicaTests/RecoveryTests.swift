@@ -22,8 +22,7 @@ import WriteAheadLog
         try await cluster.mustPut(writer, "last", "\(count)")
     }
 
-    /// As if the replica had not been stopped, under another boot id: nothing of its keyspace file
-    /// counts.
+    /// As if the replica had not been stopped, under another boot id: its keyspace is in doubt.
     private func cutPower(_ cluster: TestCluster, _ index: Int) throws {
         try cluster.write(
             index, "keyspace/boot", "running 00000000-0000-0000-0000-000000000000\n")
@@ -267,8 +266,8 @@ import WriteAheadLog
         notices.withLock { $0 = [] }
         try damage(cluster, 1, at: offset)
         if isRebuilt {
-            // A power cut as well: nothing of the keyspace file counts.
-            try cutPower(cluster, 1)
+            // A whole file would be used, even after a power cut.
+            try FileSystem.removeTree(cluster.directory(1) + "/keyspace")
         }
         try cluster.start(1)
         try await cluster.mustPut(0, "meanwhile", "1")

@@ -93,8 +93,15 @@ extension ReplicaOpening {
     /// - Parameter applied: nil if the file does not say.
     private func canRebuild(through applied: UInt64?) throws -> Bool {
         for index in try directory.snapshotIndexes().reversed() {
-            let header = try? SnapshotFile.verifyChecksums(directory.snapshot(index: index))
-            if header?.clusterID == settings.clusterID, try logLeads(from: index, to: applied) {
+            let header: SnapshotHeader
+            do throws(KeyspaceError) {
+                header = try SnapshotFile.verifyChecksums(directory.snapshot(index: index))
+            } catch {
+                // A newer release wrote it, and can go on from it.
+                if error.code == .unknownFormat { throw error }
+                continue
+            }
+            if header.clusterID == settings.clusterID, try logLeads(from: index, to: applied) {
                 return true
             }
         }
