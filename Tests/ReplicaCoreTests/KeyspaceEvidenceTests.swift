@@ -164,6 +164,25 @@ import WriteAheadLog
         #expect(!FileSystem.exists(directory.damagedKeyspace))
     }
 
+    @Test(arguments: ["running another-boot\n", "clean x\n", "damaged x\n"], [false, true])
+    func aDamagedFileIsNotRebuiltFromAShorterLog(text: String, hasLog: Bool) throws {
+        let opened = try open()
+        _ = try opened.keyspace.apply([AppliedEntry(index: 13, term: 1, command: .nothing)])
+        opened.log.close()
+        opened.keyspace.stop()
+        let bytes = try scratch.read(Self.file)
+            .replacing(Bytes(repeating: 11, count: 100), with: Bytes(repeating: 99, count: 100))
+        try scratch.write(Self.file, bytes)
+        try mark(text)
+        if !hasLog { try FileSystem.removeTree(directory.log) }
+        for _ in 0..<2 {
+            let failure = #expect(throws: ReplicaFailure.self) { try open() }
+            #expect(failure?.exitCode == 72)
+            #expect(failure?.description.contains("entry \(hasLog ? 12 : 0), before 13") == true)
+            #expect(try scratch.read(Self.file) == bytes)
+        }
+    }
+
     @Test func aCopyWhoseLogIsOlderThanItsKeyspaceGoesOn() throws {
         let opened = try open()
         _ = try opened.keyspace.apply([AppliedEntry(index: 13, term: 1, command: .nothing)])

@@ -30,6 +30,10 @@ extension ReplicaOpening {
             } catch let error as KeyspaceError where error.code == .corrupt {
                 damage = error.message
             }
+            // A file without a mark never served, so it is no evidence of what the log held.
+            if word != nil, known != true, let applied = label.appliedIndex {
+                try requireLog(through: applied)
+            }
             if FileSystem.exists(keyspaceFile) {
                 try retire(damage: damage, isMarked: word != nil, isReplaceable)
             }
@@ -57,6 +61,19 @@ extension ReplicaOpening {
         // Perhaps a rebuild left it, before it was held against the log.
         let keyspace: Keyspace = try openKeyspace(isTrusted: false)
         return keyspace.appliedIndex > 0 ? try replay(keyspace) : nil
+    }
+
+    /// An entry is applied only once it is durable. A rebuild from a shorter log would therefore
+    /// forget acknowledged writes, and the replica might then elect a leader that lacks them.
+    private func requireLog(through applied: UInt64) throws {
+        // The opening of the log answers for damage within it.
+        guard let last = try logSpan(behind: applied)?.last, last < applied else { return }
+        throw ReplicaFailure(
+            .corrupt,
+            "the log in \(directory.log) ends at entry \(last), before \(applied), which is applied"
+                + " already, and the keyspace cannot be used either; replace this member (martlet"
+                + " store member replace) or, if it is the only one, salvage its data (martlet"
+                + " dump \(directory.path) repair NEW-DIR)")
     }
 
     /// Sets the file aside, unless the rebuild may remove it.
@@ -110,6 +127,12 @@ extension ReplicaOpening {
     }
 
     private func logLeads(from index: UInt64, to applied: UInt64?) throws -> Bool {
+        guard let (previous, last) = try logSpan(behind: index) else { return false }
+        return previous <= index && last >= max(index, applied ?? 1)
+    }
+
+    /// Of the segments that reach beyond `index`; nil if one of them is damaged.
+    private func logSpan(behind index: UInt64) throws -> (previous: UInt64, last: UInt64)? {
         var (previous, last): (UInt64, UInt64) = (.max, 0)
         do throws(LogError) {
             _ = try LogScan.scan(
@@ -125,8 +148,8 @@ extension ReplicaOpening {
                 })
         } catch {
             guard error.kind == .corrupt else { throw error }
-            return false
+            return nil
         }
-        return previous <= index && last >= max(index, applied ?? 1)
+        return (previous, last)
     }
 }
