@@ -339,7 +339,8 @@ let modules: [Target] = [
     module("Programs/Maintenance", "Server NIOCore NIOPosix"),
     // The command line.
     module(
-        "Programs/CLI", "EtcdMember Inspection Maintenance ArgumentParser Logging NIOCore NIOPosix"),
+        "Programs/CLI",
+        "EtcdMember Inspection Maintenance ArgumentParser Logging NIOCore NIOPosix"),
 ]
 
 /// The programs, and the libraries that only they and the tests use.

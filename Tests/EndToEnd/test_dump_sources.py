@@ -92,6 +92,28 @@ class ClusterFileTests(unittest.TestCase):
         names = {item["metadata"]["name"] for item in items}
         self.assertEqual(names & {"site", "kube-dns", "kubernetes"}, {"site"})
 
+    def test_manifests_name_no_old_node_or_token_and_unknown_kinds_are_noted(self):
+        kubectl = self.cluster.kubectl
+        kubectl("create", "namespace", "ties")
+        kubectl("create", "serviceaccount", "robot", "-n", "ties")
+        pod = resource("Pod", "bare", spec={
+            **TEMPLATE["spec"], "nodeName": "old", "serviceAccountName": "robot"})
+        token = resource("Secret", "token", type="kubernetes.io/service-account-token",
+                         stringData={"token": "old"})
+        token["metadata"]["annotations"] = {"kubernetes.io/service-account.name": "robot"}
+        self.cluster.store("put", "/registry/fish.example.com/cods/ties/one", "{}")
+        self.cluster.store("put", "/registry/bird.example.com/owls/elsewhere/one", "{}")
+        kubectl("create", "-n", "ties", "-f-", input=json.dumps(token))
+        made = json.loads(kubectl("create", "-n", "ties", "-ojson", "-f-",
+                                  input=json.dumps(pod)).out)
+        found = dump(self.cluster.directory, "objects", "-n", "ties", "-ojson", "--show-secrets",
+                     "--revision", made["metadata"]["resourceVersion"])
+        items = {item["kind"]: item for item in json.loads(found.out)["items"]}
+        self.assertNotIn("nodeName", items["Pod"]["spec"])
+        self.assertNotIn("data", items["Secret"])
+        self.assertIn("no known kind in /registry/fish.example.com", found.err)
+        self.assertNotIn("bird", found.err)
+
     def test_a_cut_keyspace_is_not_called_whole(self):
         with open(self.cluster.directory + "/replica-1/keyspace/data.mdb", "rb") as file:
             (self.folder / "cut.mdb").write_bytes(file.read(8192))

@@ -143,6 +143,9 @@ class StoreStatusTests(unittest.TestCase):
         savers = [("snapshot", "save", file), ("export", file + ".db")]
         for saver in savers:
             self.assertEqual(store(survivor, *saver, root).err, "")
+        refused = store(survivor, "status", check=False)
+        self.assertRegex(refused.err, "user name is empty.*give --user")
+        self.assertNotIn("unreachable", refused.out)
         members.stop(2, signal.SIGKILL)
         members.stop(3, signal.SIGKILL)
         for is_restarted in False, True:

@@ -3,6 +3,7 @@ import Keyspace
 
 /// Applies entries of etcd's log to a keyspace that holds etcd's database. The log also has the
 /// requests that etcd refused for an alarm or a missing permission, and they are refused again.
+/// As at a restart of etcd 3.4, one takes effect if the database no longer has that alarm.
 struct EtcdReplay {
     struct Alarm: Hashable {
         static let noSpace: UInt64 = 1

@@ -19,6 +19,11 @@ struct StoreStatusCommand: AsyncParsableCommand {
             say(table(overview.rows.map { $0.map(ChangeText.printable) }))
             for remark in overview.remarks { say(ChangeText.printable(remark)) }
             guard overview.named.contains(where: { $0.failure == nil }) else {
+                if let reason: String = overview.named.first(where: \.isRefused)?.failure {
+                    throw CommandError(
+                        "the store refuses: \(ChangeText.printable(reason)); with authentication"
+                            + " on, give --user")
+                }
                 let isUp: Bool = overview.named.contains(where: \.isOutOfService)
                 throw CommandError(isUp ? "no replica is in service" : "no replica answers")
             }

@@ -15,7 +15,7 @@ enum Manifest {
     private static let assignedAnnotations: [String] = [
         FieldChange.lastAppliedKey, "deployment.kubernetes.io/revision",
         "pv.kubernetes.io/bind-completed", "pv.kubernetes.io/bound-by-controller",
-        "kubernetes.io/service-account.uid",
+        "kubernetes.io/service-account.uid", "volume.kubernetes.io/selected-node",
     ]
 
     /// The object without its status, and without what a cluster assigns to it.
@@ -40,7 +40,11 @@ enum Manifest {
             }
         case ResourceKind.persistentVolume?:
             for field in ["uid", "resourceVersion"] { json.set(nil, at: "spec", "claimRef", field) }
-        case ResourceKind.pod?: json.set(nil, at: "spec", "ephemeralContainers")
+        case ResourceKind.pod?:
+            for field in ["nodeName", "ephemeralContainers"] { json.set(nil, at: "spec", field) }
+        case ResourceKind.secret?
+        where CoreV1.Secret(json).type == "kubernetes.io/service-account-token":
+            json["data"] = nil
         default: break
         }
         return json

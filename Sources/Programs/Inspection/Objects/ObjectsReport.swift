@@ -60,7 +60,7 @@ struct ObjectsReport {
             }
             Output.complain("martlet-dump: no objects found\(place)")
         }
-        if types.isEmpty, namespace == nil { try noteOthers(than: chosen) }
+        if types.isEmpty { try noteOthers(than: chosen) }
         try manifests?.finish()
     }
 
@@ -122,6 +122,8 @@ struct ObjectsReport {
         var others: Set<String> = []
         try source.keys(.prefix(Bytes("/registry/".utf8)), revision: revision) { found in
             guard !known.contains(where: { found.key.hasPrefix($0.prefix) }) else { return }
+            let owner: ArraySlice<UInt8>? = found.key.split(separator: 0x2f).dropLast().last
+            if let namespace, owner?.elementsEqual(namespace.utf8) != true { return }
             others.insert(Bytes(found.key.dropFirst(10).prefix { $0 != 0x2f }).readable)
         }
         others.subtract(["ranges", "masterleases", "peerserverleases", "health"])

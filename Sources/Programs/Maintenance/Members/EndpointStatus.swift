@@ -8,6 +8,11 @@ package import ReplicaCore
 
 /// What one client port says about the store. It may be Martlet's, of any release, or etcd's.
 package struct EndpointStatus: Sendable {
+    /// No transport makes these codes by itself.
+    private static let refusals: [GRPCStatus.Code] = [
+        .invalidArgument, .unauthenticated, .permissionDenied, .failedPrecondition,
+    ]
+
     /// `HOST:PORT`.
     package var address: String
     package var clusterID: UInt64 = 0
@@ -21,6 +26,8 @@ package struct EndpointStatus: Sendable {
     package var failure: String?
     /// Whether that failure is the member's own word that it is out of service.
     package var isOutOfService: Bool = false
+    /// Whether the member answered, but declined the request.
+    package var isRefused: Bool = false
 
     package init(address: String) {
         self.address = address
@@ -49,6 +56,7 @@ package struct EndpointStatus: Sendable {
             let reason: String = await channel.reason(for: status)
             (failure, isOutOfService) = (reason, status == .tryElsewhere)
             if isOutOfService { report?.problem = reason }
+            isRefused = Self.refusals.contains(status.code)
         } catch {
             failure = "its answer is invalid: \(error)"
         }

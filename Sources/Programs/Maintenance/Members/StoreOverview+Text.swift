@@ -60,9 +60,10 @@ extension StoreOverview {
     private func row(_ endpoint: EndpointStatus, _ member: ReplicaMember?) -> [String] {
         guard let report = endpoint.report else {
             let failure: String = endpoint.failure ?? ""
+            let word: String = endpoint.isRefused ? "refused" : "unreachable"
             return row(
                 endpoint.address, member, nil,
-                endpoint.isOutOfService ? failure : "unreachable: \(failure)")
+                endpoint.isOutOfService ? failure : "\(word): \(failure)")
         }
         let stray: String =
             endpoint.clusterID == clusterID ? "no longer a member" : "of another cluster"
