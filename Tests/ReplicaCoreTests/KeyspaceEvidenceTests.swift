@@ -112,6 +112,19 @@ import WriteAheadLog
         try expectAllWrites()
     }
 
+    @Test func aWholeFileThatIsOlderThanItsSnapshotIsRebuilt() throws {
+        let opened = try open()
+        _ = try directory.saveSnapshot(of: opened.keyspace, clusterID: 9)
+        opened.log.close()
+        opened.keyspace.stop()
+        try scratch.write(Self.file, images[10])
+        let again = try open()
+        #expect(again.keyspace.appliedIndex == 12)
+        again.log.close()
+        again.keyspace.stop()
+        try expectAllWrites()
+    }
+
     @Test func crashesDoNotCondemnTheOnlyCopy() throws {
         try loseTheBase()
         try scratch.write("keyspace/crashes", [1, 1])

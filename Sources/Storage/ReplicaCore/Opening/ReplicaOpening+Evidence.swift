@@ -23,8 +23,14 @@ extension ReplicaOpening {
                 known = answer
                 return answer
             }
+            // A lost meta page leaves a file that is whole, but older than a snapshot of it.
+            let isOutdated: Bool =
+                try directory.snapshotIndexes().contains { $0 > label.appliedIndex ?? .max }
+                && isReplaceable()
             do {
-                if word != .damaged, let state = try openIfWhole(verdict, word, isReplaceable) {
+                if word != .damaged, !isOutdated,
+                    let state = try openIfWhole(verdict, word, isReplaceable)
+                {
                     return state
                 }
             } catch let error as KeyspaceError where error.code == .corrupt {
