@@ -5,6 +5,7 @@ import glob
 import json
 import mmap
 import os
+import shutil
 import tempfile
 import unittest
 
@@ -189,6 +190,15 @@ class DumpTests(unittest.TestCase):
                 self.assertIn(f"{segment} is damaged at byte", damage[0])
             else:
                 self.assertIn(segment, found.err)
+
+    def test_verify_reports_snapshots_that_it_cannot_list(self):
+        copy = self.copy("unlisted", lambda content: None)
+        folder = os.path.join(copy, "snapshots")
+        shutil.rmtree(folder, ignore_errors=True)
+        os.symlink(folder, folder)
+        found = dump(copy, "verify", check=False)
+        self.assertEqual(found.code, 2, found)
+        self.assertIn(folder, found.out)
 
     def test_verify_of_snapshot_files(self):
         content = bytearray(open(self.file, "rb").read())

@@ -2,6 +2,7 @@ import Backup
 import Basics
 import Documents
 import EtcdAPI
+import Host
 import Keyspace
 import Raft
 import Recovery
@@ -38,12 +39,10 @@ struct VerifyReport {
             for replica in place.replicas.isEmpty ? [place.path] : place.replicas {
                 if Source.exists(replica + "/keyspace") { keyspace(replica) }
                 if Source.exists(replica + "/log") { log(replica + "/log") }
-                for path in Source.files(in: replica + "/snapshots", suffix: ".snapshot") {
-                    snapshot(path)
-                }
+                snapshots(in: replica + "/snapshots")
             }
         case .folder:
-            for path in Source.files(in: place.path, suffix: ".snapshot") { snapshot(path) }
+            snapshots(in: place.path)
             for path in Source.files(in: place.path, suffix: ".entries") { archive(path) }
             for path in place.backups { backup(path) }
             gaps(place.path)
@@ -81,6 +80,16 @@ struct VerifyReport {
         problems.append("\(error)")
         output.line(
             "unreadable  \(error)", ["part": "unreadable", "reason": .string("\(error)")])
+    }
+
+    private mutating func snapshots(in folder: String) {
+        do {
+            for name in try Files.entriesIfPresent(folder) where name.hasSuffix(".snapshot") {
+                snapshot(folder + "/" + name)
+            }
+        } catch {
+            unreadable(error)
+        }
     }
 
     private mutating func keyspace(_ path: String) {
