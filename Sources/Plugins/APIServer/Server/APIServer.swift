@@ -6,6 +6,7 @@ import DynamicAdmission
 import Fairness
 public import HTTP
 public import History
+import Host
 public import Identity
 import Kinds
 public import Logging
@@ -58,11 +59,11 @@ public final class APIServer: Sendable {
     static let briefBodyBytesMax: Int = 16 << 10
     /// For the API port. Requests run on these threads, so the store's ports must not share them.
     public static let eventLoops: any EventLoopGroup = MultiThreadedEventLoopGroup(
-        numberOfThreads: min(16, max(2, System.coreCount)))
+        numberOfThreads: ProcessLimits.eventLoops)
 
     /// For the connections of nodes to that port.
     public static let nodeEventLoops: any EventLoopGroup = MultiThreadedEventLoopGroup(
-        numberOfThreads: min(8, max(1, System.coreCount / 2)))
+        numberOfThreads: ProcessLimits.eventLoops / 2)
 
     /// Tunnels of node agents: `HTTPServer.start(onTunnel: server.tunnels.accept)`.
     public let tunnels: AgentTunnels

@@ -35,7 +35,7 @@ package struct ServerProcess {
     package func run(until stop: StopLatch) async throws {
         DescriptorLimit.raise()
         if options.isWitness { return try await runWitness(until: stop) }
-        let group = MultiThreadedEventLoopGroup(numberOfThreads: 2)
+        let group = MultiThreadedEventLoopGroup(numberOfThreads: ProcessLimits.eventLoops)
         let (running, early) = try await startReplica(try configuration(group), until: stop)
         let store = LocalStore(running)
         let admin: ReplicaAdmin = ReplicaAdmin(

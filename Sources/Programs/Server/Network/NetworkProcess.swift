@@ -57,7 +57,7 @@ package struct NetworkProcess: Sendable {
         DescriptorLimit.raise()
         let settings: NetworkSettings = try NetworkSettings.read(directory)
         let group: any EventLoopGroup = MultiThreadedEventLoopGroup(
-            numberOfThreads: System.coreCount)
+            numberOfThreads: ProcessLimits.cores)
         let channel: GRPCChannel = try servers.channel(try clientTLS(), group)
         let overlay: Overlay? = try makeOverlay(settings)
         let remote = RemoteStore(channel: channel)
