@@ -34,14 +34,16 @@ public struct SecretKeys: Sendable {
         else {
             return nil
         }
-        return StoredValue.sealed(keys[0].id + salt + Bytes(box))
+        var body: Bytes = keys[0].id + salt
+        body.append(contentsOf: box)
+        return StoredValue.sealed(body)
     }
 
     /// Nil unless the value is sealed with one of these keys.
     package func open(_ value: Bytes, at key: Bytes) -> Bytes? {
         guard let stored = try? StoredValue(value), stored.isSealed else { return nil }
         let rest: ArraySlice<UInt8> = stored.body.dropFirst(Self.idBytes)
-        guard let box = try? AES.GCM.SealedBox(combined: Bytes(rest.dropFirst(Self.saltBytes)))
+        guard let box = try? AES.GCM.SealedBox(combined: rest.dropFirst(Self.saltBytes))
         else {
             return nil
         }
@@ -65,6 +67,7 @@ public struct SecretKeys: Sendable {
     }
 
     private static func random(_ count: Int) -> Bytes {
-        (0..<count).map { _ in .random(in: 0...255) }
+        let key = SymmetricKey(size: SymmetricKeySize(bitCount: 8 * count))
+        return unsafe key.withUnsafeBytes { unsafe Bytes($0) }
     }
 }

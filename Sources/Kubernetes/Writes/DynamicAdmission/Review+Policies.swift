@@ -40,7 +40,7 @@ extension Review {
                         ? patch(shown, with: change) : overlay(change, on: shown, version)
                     if result == shown { continue }
                     try await request.accept(result, in: version)
-                    scope.document = try await request.document(as: version)
+                    scope.document = try await self.document(as: version)
                 } catch {
                     try fail(error)
                 }
@@ -160,7 +160,7 @@ extension Review {
     private func evaluation(of policy: Policy, _ version: ResourceKind, _ parameters: JSON)
         async throws(APIError) -> Evaluation
     {
-        let document: JSON = try await request.document(as: version)
+        let document: JSON = try await self.document(as: version)
         let scope: Evaluation = try await evaluation(of: document, using: policy.usedVariables)
         scope.parameters = parameters
         scope.variables = policy.variables

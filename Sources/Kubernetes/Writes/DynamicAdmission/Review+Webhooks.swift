@@ -16,7 +16,7 @@ extension Review {
     /// Nil if the webhook does not want this request.
     func prepare(_ webhook: Webhook) async throws(APIError) -> Call? {
         guard let version: ResourceKind = try await match(webhook.matcher) else { return nil }
-        let document: JSON = try await request.document(as: version)
+        let document: JSON = try await self.document(as: version)
         let scope: Evaluation = try await evaluation(of: document, using: webhook.usedVariables)
         do {
             guard try scope.meets(webhook.conditions) else { return nil }

@@ -8,7 +8,7 @@ import Streams
 
 /// Takes one request through the mutating or the validating phase.
 final class Review {
-    var request: ReviewedRequest
+    var request: ReviewedRequest { didSet { shown = nil } }
     let session: AdmissionSession
     let backends: BackendClient
     let log: Logger
@@ -17,6 +17,7 @@ final class Review {
     private let versions: [ResourceKind]
     /// The mutators that ran and asked to run again after a change, by index.
     private var reinvocable: [Int] = []
+    private var shown: (version: ResourceKind, document: JSON)?
 
     init(
         _ request: ReviewedRequest, _ session: AdmissionSession, backends: BackendClient,
@@ -79,6 +80,14 @@ final class Review {
         var namespace: JSON = request.object.isNull ? request.old : request.object
         if request.kind != .namespace { namespace = try await namespaceObject() }
         return matcher.namespaces.matches(object: namespace) ? version : nil
+    }
+
+    /// The request as webhooks and policies see it. They share it until one of them changes it.
+    func document(as version: ResourceKind) async throws(APIError) -> JSON {
+        if let shown, shown.version === version { return shown.document }
+        let document: JSON = try await request.document(as: version)
+        shown = (version, document)
+        return document
     }
 
     private func namespaceObject() async throws(APIError) -> JSON {

@@ -40,7 +40,7 @@ final class Webhook: Sendable {
 
     /// Returns the `response` of a well-formed review.
     func call(_ request: JSON, mayPatch: Bool, using backends: BackendClient) async -> Answer {
-        var random = SystemRandomNumberGenerator()
+        var random = BufferedRandom()
         var review: JSON = [
             "kind": "AdmissionReview", "apiVersion": .string("admission.k8s.io/" + reviewVersion),
             "request": request,

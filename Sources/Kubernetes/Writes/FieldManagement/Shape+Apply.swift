@@ -15,6 +15,7 @@ extension Shape {
         case .atomic: return .leaf
         case .record, .map, .custom:
             guard let object = value.objectValue, !object.isEmpty else { return .leaf }
+            parts.reserveCapacity(object.count)
             for one in object { parts.append((.field(one.key), self[one.key], one.value)) }
         case .list(let field):
             guard let items = value.arrayValue else { return .leaf }
@@ -23,6 +24,7 @@ extension Shape {
             }
         }
         var children: [FieldSet.Child] = []
+        children.reserveCapacity(parts.count)
         var seen: Set<ExactString> = []
         for (step, shape, part) in parts {
             if case .keys(let keys) = step, keys.isEmpty {
@@ -30,12 +32,12 @@ extension Shape {
             }
             let text: String = step.text
             let isRecord: Bool = declares(step)
-            guard isRecord || seen.insert(ExactString(text)).inserted else {
+            if case .list = self, !seen.insert(ExactString(text)).inserted {
                 throw ConfigurationError(reason: "duplicate entries for key \(step.description)")
             }
             do {
                 let inner: FieldSet = try shape.claims(part)
-                children.append((text, isRecord ? inner : inner.union(.leaf)))
+                children.append((text, isRecord ? inner : inner.mapChildren(isMember: true) { $1 }))
             } catch {
                 throw ConfigurationError(path: step.description + error.path, reason: error.reason)
             }
@@ -62,6 +64,9 @@ extension Shape {
     /// they preceded, and in front of new ones.
     private static func merge(_ applied: [JSON], _ live: [JSON], _ field: KeyedList) -> [JSON] {
         let shape: Shape = field.element
+        if applied.elementsEqual(live, by: field.haveSameKeys) {
+            return zip(applied, live).map { shape.merge($0, into: $1) }
+        }
         let steps: [ExactString] = applied.map { ExactString(field.step(of: $0).text) }
         let claimed: Set<ExactString> = Set(steps)
         let existing: [ExactString: [JSON]] = field.group(live)

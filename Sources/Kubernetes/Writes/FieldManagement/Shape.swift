@@ -127,6 +127,11 @@ enum KeyedList {
         return .keys(keys)
     }
 
+    /// A quick test that two items have the same step. It misses keys that are left to defaults.
+    func haveSameKeys(_ one: JSON, _ other: JSON) -> Bool {
+        !listKeys.isEmpty && listKeys.allSatisfy { one[$0] == other[$0] }
+    }
+
     /// The items by step. Updates may store several items with one key.
     func group(_ items: [JSON]) -> [ExactString: [JSON]] {
         Dictionary(grouping: items) { ExactString(step(of: $0).text) }

@@ -94,7 +94,7 @@ public final class APIServer: Sendable {
         tunnels = AgentTunnels(
             options.tunnels, cache: cache, kubeletCredentials: options.kubeletCredentials)
         let resolver = BackendResolver(cache: cache, tunnels: tunnels)
-        backends = BackendClient(group: BackendResolver.group) { try await resolver.dial($0) }
+        backends = BackendClient(group: BackendResolver.nearestGroup) { try await resolver.dial($0) }
         usage = UsageService(cache: cache, tunnels: tunnels)
         guard let allocator = ServiceAllocator(cidr: options.serviceRange) else {
             preconditionFailure("service range \(options.serviceRange) is not valid")

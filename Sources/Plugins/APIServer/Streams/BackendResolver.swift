@@ -12,6 +12,11 @@ struct BackendResolver: Sendable {
     /// Started by the first call to a backend.
     static let group: any EventLoopGroup = MultiThreadedEventLoopGroup(numberOfThreads: 1)
 
+    /// The event loop of the calling request, if it runs on one.
+    static var nearestGroup: any EventLoopGroup {
+        MultiThreadedEventLoopGroup.currentEventLoop ?? group
+    }
+
     let cache: ObjectCache
     let tunnels: AgentTunnels
 

@@ -34,21 +34,30 @@ public final class BackendClient: Sendable {
         _ request: HTTPClientRequest, body: Bytes = [], to backend: Backend, tls: BackendTLS?,
         timeoutMilliseconds: UInt64, bodyBytesMax: Int = 64 << 20
     ) async throws(HTTPError) -> HTTPClientResponse {
-        do {
-            return try await withTimeout(milliseconds: timeoutMilliseconds) {
-                let (connection, response) = try await self.sendPooled(request, body, backend, tls)
-                var isReusable: Bool = false
-                defer {
-                    if isReusable {
-                        self.keep(connection, backend, tls)
-                    } else {
-                        connection.close()
-                    }
-                }
-                let whole: HTTPClientResponse = try await response.collect(bytesMax: bodyBytesMax)
-                isReusable = response.isKeptAlive && response.status != 101
-                return whole
+        let deadline: NIODeadline = .now() + .milliseconds(Int64(min(timeoutMilliseconds, 1 << 40)))
+        var isAnswered: Bool = false
+        func ask(_ connection: BackendConnection) async throws -> HTTPClientResponse {
+            let timer: Scheduled<Void> = connection.expire(at: deadline)
+            var isReusable: Bool = false
+            defer {
+                timer.cancel()
+                if isReusable { keep(connection, backend, tls) } else { connection.close() }
             }
+            let response: BackendResponse = try await connection.exchange(
+                request, body: body, authority: backend.authority)
+            isAnswered = true
+            let whole: HTTPClientResponse = try await response.collect(bytesMax: bodyBytesMax)
+            isReusable = response.isKeptAlive && response.status != 101
+            return whole
+        }
+        do {
+            if let used: BackendConnection = takeIdle(backend, tls) {
+                do { return try await ask(used) } catch { if isAnswered { throw error } }
+            }
+            let left: Int64 = (deadline - .now()).nanoseconds
+            guard left > 0 else { throw HTTPError.deadlineExceeded }
+            return try await ask(
+                try await connect(backend, tls, milliseconds: UInt64(left) / 1_000_000))
         } catch {
             throw error as? HTTPError ?? HTTPError(.connect, "\(error)")
         }
@@ -69,17 +78,20 @@ public final class BackendClient: Sendable {
         }
     }
 
-    private func sendPooled(
-        _ request: HTTPClientRequest, _ body: Bytes, _ backend: Backend, _ tls: BackendTLS?
-    ) async throws -> (BackendConnection, BackendResponse) {
-        let host: String = backend.authority
-        if let used = takeIdle(where: { $0.backend == backend && $0.tls == tls }),
-            let response = try? await used.exchange(request, body: body, authority: host)
-        {
-            return (used, response)
+    private func connect(_ backend: Backend, _ tls: BackendTLS?, milliseconds: UInt64)
+        async throws -> BackendConnection
+    {
+        let made: Locked<BackendConnection?> = Locked(nil)
+        do {
+            return try await withTimeout(milliseconds: milliseconds) {
+                let connection: BackendConnection = try await self.connect(backend, tls)
+                made.withLock { $0 = connection }
+                return connection
+            }
+        } catch {
+            made.withLock { $0 }?.close()
+            throw error
         }
-        let fresh: BackendConnection = try await connect(backend, tls)
-        return (fresh, try await fresh.exchange(request, body: body, authority: host))
     }
 
     private func connect(_ backend: Backend, _ tls: BackendTLS?, rule: DialRule = .unrestricted)
@@ -130,6 +142,13 @@ public final class BackendClient: Sendable {
         }
         let entry = Idle(backend: backend, tls: tls, connection: connection, expiry: expiry)
         idle.withLock { $0.append(entry) }
+    }
+
+    /// Prefers a connection on the caller's event loop, which wakes no other thread.
+    private func takeIdle(_ backend: Backend, _ tls: BackendTLS?) -> BackendConnection? {
+        func fits(_ one: Idle) -> Bool { one.backend == backend && one.tls == tls }
+        return takeIdle { fits($0) && $0.connection.channel.eventLoop.inEventLoop }
+            ?? takeIdle(where: fits)
     }
 
     private func takeIdle(where matches: (Idle) -> Bool) -> BackendConnection? {

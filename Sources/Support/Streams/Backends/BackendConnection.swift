@@ -28,6 +28,11 @@ final class BackendConnection: ChannelInboundHandler, RemovableChannelHandler, @
 
     func close() { body.close() }
 
+    /// Fails the connection at the deadline, unless the timer is cancelled.
+    func expire(at deadline: NIODeadline) -> Scheduled<Void> {
+        channel.eventLoop.scheduleTask(deadline: deadline) { self.fail(.deadlineExceeded) }
+    }
+
     func exchange(
         _ request: HTTPClientRequest, body bytes: [UInt8], authority: String, closes: Bool = false
     ) async throws -> BackendResponse {

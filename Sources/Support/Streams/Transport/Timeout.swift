@@ -1,5 +1,9 @@
 import HTTP
 
+extension HTTPError {
+    static let deadlineExceeded: HTTPError = HTTPError(.timeout, "context deadline exceeded")
+}
+
 /// Cancels `body` and throws a timeout if it takes too long.
 public func withTimeout<Value: Sendable>(
     milliseconds: UInt64, _ body: @escaping @Sendable () async throws -> Value
@@ -8,7 +12,7 @@ public func withTimeout<Value: Sendable>(
         tasks.addTask { try await body() }
         tasks.addTask {
             try await Task.sleep(for: .milliseconds(min(milliseconds, 1 << 40)))
-            throw HTTPError(.timeout, "context deadline exceeded")
+            throw HTTPError.deadlineExceeded
         }
         defer { tasks.cancelAll() }
         guard let value = try await tasks.next() else { throw CancellationError() }

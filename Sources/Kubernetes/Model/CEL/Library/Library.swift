@@ -1,7 +1,7 @@
 import RE2
 
 /// One signature of a function. The body runs only on arguments of the declared types.
-struct Overload: Sendable {
+final class Overload: Sendable {
     typealias Body = @Sendable ([CELValue]) throws -> CELValue
     typealias Search = @Sendable (RegularExpression, [CELValue]) -> CELValue
     /// Validates constant arguments at compile time, and may return a faster body for them.
@@ -12,10 +12,21 @@ struct Overload: Sendable {
     let result: CELType
     let cost: Cost
     let size: ResultSize
-    var body: Body
-    var specializer: Specializer?
+    let body: Body
+    let specializer: Specializer?
     /// Takes the place of `body` if the second argument is a pattern that is not yet compiled.
-    var search: Search?
+    let search: Search?
+
+    init(
+        isMember: Bool, parameters: [CELType], result: CELType, cost: Cost, size: ResultSize,
+        body: @escaping Body, specializer: Specializer?, search: Search?
+    ) {
+        (self.isMember, self.parameters, self.result) = (isMember, parameters, result)
+        (self.cost, self.size) = (cost, size)
+        self.body = body
+        self.specializer = specializer
+        self.search = search
+    }
 
     func resultType(for arguments: [Node]) -> CELType? {
         guard arguments.count == parameters.count else { return nil }
@@ -27,14 +38,15 @@ struct Overload: Sendable {
     }
 
     func specialized(for arguments: [Node], _ patterns: PatternPool) throws -> Overload {
-        var copy: Overload = self
+        var faster: Body? = try specializer?(arguments.map { $0.constant })
         if let search, let pattern: String = arguments[1].constant?.stringValue {
             let compiled: RegularExpression = try patterns.compile(pattern)
-            copy.body = { @Sendable values in search(compiled, values) }
-            copy.search = nil
+            faster = { @Sendable values in search(compiled, values) }
         }
-        if let body: Body = try specializer?(arguments.map { $0.constant }) { copy.body = body }
-        return copy
+        guard let faster else { return self }
+        return Overload(
+            isMember: isMember, parameters: parameters, result: result, cost: cost, size: size,
+            body: faster, specializer: nil, search: nil)
     }
 
     func accepts(_ arguments: [CELValue]) -> Bool {

@@ -5,7 +5,7 @@ extension Library {
     mutating func addStrings() {
         let pair: [CELType] = [.string, .string]
         add(".contains", pair, .bool, cost: .substringSearch) {
-            .bool($0[1].size == 0 || $0[0].octets.offset(of: $0[1].octets) != nil)
+            .bool($0[0].text.containsBytes(of: $0[1].text))
         }
         add(".startsWith", pair, .bool, cost: .scanSecond) {
             .bool($0[0].text.utf8.starts(with: $0[1].text.utf8))

@@ -4,18 +4,28 @@ import Documents
 public struct CELMap: Sendable {
     public typealias Entry = (key: CELValue, value: CELValue)
 
+    /// Kept apart, because each read of a field makes and copies a view.
+    private final class Built: Sendable {
+        let typeName: String?
+        let order: [CELValue]
+        let values: [CELValue: CELValue]
+
+        init(_ typeName: String?, _ order: [CELValue], _ values: [CELValue: CELValue]) {
+            (self.typeName, self.order, self.values) = (typeName, order, values)
+        }
+    }
+
     /// The name in `Name{...}`; nil for maps.
-    public private(set) var typeName: String?
+    public var typeName: String? { built?.typeName }
     /// Whether reading a missing key gives an empty map instead of an error.
     public var defaultsToEmptyMap: Bool = false
-    private var order: [CELValue] = []
-    private var values: [CELValue: CELValue] = [:]
+    private var built: Built?
     private(set) var document: JSONObject?
     private var schema: (any CELSchema)?
     private(set) var footprint: Footprint = Footprint()
 
     public init(_ entries: [Entry], typeName: String? = nil) throws(CELError) {
-        self.typeName = typeName
+        var values: [CELValue: CELValue] = [:]
         for (key, value) in entries {
             switch key {
             case .string, .int, .uint, .bool: break
@@ -24,10 +34,10 @@ public struct CELMap: Sendable {
             guard values.updateValue(value, forKey: key) == nil else {
                 throw CELError("repeated key: \(key.scalarText ?? "")")
             }
-            order.append(key)
             footprint.include(key)
             footprint.include(value)
         }
+        built = Built(typeName, entries.map { $0.key }, values)
     }
 
     init(_ object: JSONObject, schema: (any CELSchema)?) {
@@ -36,13 +46,13 @@ public struct CELMap: Sendable {
         footprint.nodes += object.count
     }
 
-    public var count: Int { document?.count ?? order.count }
+    public var count: Int { document?.count ?? built?.order.count ?? 0 }
     public var entries: [Entry] { keys.map { (key: $0, value: self[$0] ?? .null) } }
 
-    var keys: [CELValue] { document?.members.map { CELValue.string($0.key) } ?? order }
+    var keys: [CELValue] { document?.members.map { CELValue.string($0.key) } ?? built?.order ?? [] }
 
     public subscript(key: CELValue) -> CELValue? {
-        guard let document else { return values[key] }
+        guard let document else { return built?.values[key] }
         guard case .string(let name) = key, let json: JSON = document[name] else { return nil }
         guard let schema, schema.celKind == .object else {
             return CELValue(json, schema: schema?.celElement)

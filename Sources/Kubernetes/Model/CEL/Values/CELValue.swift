@@ -63,6 +63,7 @@ public enum CELValue: Sendable {
     func has(_ type: CELType) -> Bool {
         switch (type, self) {
         case (.dyn, _), (.parameter, _), (.map, .map), (.optional, .optional): true
+        case (.string, .string), (.bool, .bool), (.int, .int): true
         case (.list(.parameter), .list): true
         case (.list(let element), .list(let list)): list.first?.has(element) ?? true
         default: type == shallowType
@@ -150,6 +151,7 @@ public enum CELValue: Sendable {
     }
 
     func withinLimits() throws -> CELValue {
+        if case .bool = self { return self }
         let footprint: Footprint = footprint
         guard footprint.nodes <= Footprint.nodesMax, footprint.depth <= Parser.depthMax else {
             throw Footprint.exceeded

@@ -17,6 +17,19 @@ extension String {
         String(repeating: "0", count: Swift.max(0, width - utf8.count)) + self
     }
 
+    /// A short needle is tried at each place, which costs less than preparing a search.
+    func containsBytes(of needle: String) -> Bool {
+        let (text, wanted): (Span<UInt8>, Span<UInt8>) = (utf8.span, needle.utf8.span)
+        guard wanted.count <= text.count else { return false }
+        guard wanted.count <= 32 else { return Array(utf8).offset(of: Array(needle.utf8)) != nil }
+        for start in 0...(text.count - wanted.count) {
+            var matched: Int = 0
+            while matched < wanted.count, text[start + matched] == wanted[matched] { matched += 1 }
+            if matched == wanted.count { return true }
+        }
+        return false
+    }
+
     /// Splits at `separator`, into at most `limit` parts.
     func parts(_ separator: String, limit: Int = .max) -> [String] {
         let bytes: [UInt8] = Array(utf8)
