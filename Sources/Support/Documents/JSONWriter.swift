@@ -106,7 +106,27 @@ import Basics
             return
         }
         flush()
-        JSON.writeEscaped(text, to: &out)
+        if unsafe text.utf8.withContiguousStorageIfAvailable({ unsafe appendPlain($0) }) != true {
+            JSON.writeEscaped(text, to: &out)
+        }
+    }
+
+    /// Copies a long text that needs no escape, such as Base64. The buffer must be empty.
+    private mutating func appendPlain(_ text: UnsafeBufferPointer<UInt8>) -> Bool {
+        guard text.count >= 8 else { return false }
+        var offset: Int = 0
+        while offset < text.count {
+            let word: UInt64 = unsafe UnsafeRawBufferPointer(text)
+                .loadUnaligned(fromByteOffset: min(offset, text.count &- 8), as: UInt64.self)
+            guard Self.special(word) == 0 else { return false }
+            offset &+= 8
+        }
+        // With room for what follows, so that the text is not copied again.
+        if text.count > out.capacity { out.reserveCapacity(out.count + text.count + Self.capacity) }
+        out.append(0x22)
+        unsafe out.append(contentsOf: text)
+        out.append(0x22)
+        return true
     }
 
     /// Writes nothing and returns false if the text is long, or needs more than a backslash.

@@ -101,10 +101,27 @@ import Basics
         return skip("]") ? .array(elements) : nil
     }
 
+    /// Skips to the next quote, backslash or control character, or into the last seven bytes.
+    @inline(__always) private func endOfPlainText(from start: Int) -> Int {
+        let ones: UInt64 = 0x0101_0101_0101_0101
+        var end: Int = start
+        while unsafe end &+ 8 <= bytes.count {
+            let word: UInt64 = unsafe UnsafeRawBufferPointer(bytes)
+                .loadUnaligned(fromByteOffset: end, as: UInt64.self).littleEndian
+            let quotes: UInt64 = (word ^ 0x22 &* ones) &- ones
+            let backslashes: UInt64 = (word ^ 0x5c &* ones) &- ones
+            let controls: UInt64 = word &- 0x20 &* ones
+            let marks: UInt64 = (quotes | backslashes | controls) & ~word & (0x80 &* ones)
+            if marks != 0 { return end &+ marks.trailingZeroBitCount / 8 }
+            end &+= 8
+        }
+        return end
+    }
+
     /// Starts after the opening quote.
     private mutating func string() -> String? {
         let start: Int = position
-        var end: Int = start
+        var end: Int = endOfPlainText(from: start)
         var hasEscapes: Bool = false
         var isSimple: Bool = true
         while case let next = byte(at: end), next != 0x22 {
@@ -114,7 +131,7 @@ import Basics
                 hasEscapes = true
                 isSimple = isSimple && byte(at: end) == 0x22
             }
-            end &+= 1
+            end = endOfPlainText(from: end &+ 1)
         }
         position = end + 1
         guard isSimple else { return parsedInFull(from: start - 1)?.stringValue }
