@@ -123,10 +123,14 @@ import Views
             try AuditLog(
                 path: folder + "/log", policy: AuditPolicy(), bytesMax: 1, backups: 2, log: .silent)
         }
-        for number in 0..<5 {
-            await AuditRecord(
-                logs[number % 2], .anonymous, AccessRequest(verb: "get", path: "/"), version: "",
-                uri: "/\(number)", userAgent: nil, source: nil)?.write(.complete)
+        for (log, numbers) in [(logs[0], 0..<1), (logs[1], 1..<4), (logs[0], 4..<5)] {
+            var lines: [[UInt8]] = []
+            for number in numbers {
+                AuditRecord(
+                    log, id: "", .anonymous, AccessRequest(verb: "get", path: "/"), version: "",
+                    uri: "/\(number)", userAgent: nil, source: nil)?.add(.complete, to: &lines)
+            }
+            await withCheckedContinuation { done in log.append(lines) { done.resume() } }
         }
         let kept: [String?] = try Host.Files.entries(folder).map { name in
             try JSON.parse(Host.Files.read("\(folder)/\(name)", bytesMax: 4096))["requestURI"]?

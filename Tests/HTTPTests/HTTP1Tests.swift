@@ -64,8 +64,21 @@ struct HTTP1Tests {
         #expect(answer.hasSuffix("/a"))
     }
 
+    private struct OnLoop: HTTPHandler {
+        let respond: @Sendable (HTTPResponseWriter) async -> Void
+
+        func handle(_ head: HTTPRequestHead, _ stream: any HTTPServerStream)
+            -> any HTTPRequestReceiver
+        {
+            AsyncHTTPHandler(bodyBytesMax: 0) { _, writer in
+                await Task(executorPreference: LoopExecutor(of: stream)) { await respond(writer) }
+                    .value
+            }.handle(head, stream)
+        }
+    }
+
     @Test func `What is sent from another thread precedes later work on the loop`() async throws {
-        let hopping = handler { _, writer in
+        let hopping = OnLoop { writer in
             guard let loop: any WorkQueue = LoopExecutor.currentQueue else { return }
             let gate = DispatchSemaphore(value: 0)
             writer.start(status: 200, headers: ["content-length": "4"])
@@ -83,7 +96,7 @@ struct HTTP1Tests {
                 gate.signal()
             }
         }
-        let answer = try await withServer(hopping.onEventLoop()) { server, _ in
+        let answer = try await withServer(hopping) { server, _ in
             try await ask(
                 "GET / HTTP/1.1\r\nhost: x\r\nconnection: close\r\n\r\n", port: server.port)
         }

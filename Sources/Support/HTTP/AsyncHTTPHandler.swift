@@ -8,7 +8,6 @@ public struct AsyncHTTPHandler: HTTPHandler {
 
     private let bodyBytesMax: Int
     private let respond: Respond
-    private var isOnLoop: Bool = false
 
     /// A body over `bodyBytesMax` is dropped as it comes and shown as `isTooLarge`.
     public init(bodyBytesMax: Int, respond: @escaping Respond) {
@@ -16,17 +15,10 @@ public struct AsyncHTTPHandler: HTTPHandler {
         self.respond = respond
     }
 
-    /// Runs the tasks on their connections' event loops. They must move long work elsewhere.
-    public func onEventLoop() -> AsyncHTTPHandler {
-        var copy: AsyncHTTPHandler = self
-        copy.isOnLoop = true
-        return copy
-    }
-
     public func handle(
         _ head: HTTPRequestHead, _ stream: any HTTPServerStream
     ) -> any HTTPRequestReceiver {
-        Collector(head, stream, bodyBytesMax, respond, isOnLoop: isOnLoop)
+        Collector(head, stream, bodyBytesMax, respond)
     }
 
     private final class Collector: HTTPRequestReceiver {
@@ -35,16 +27,14 @@ public struct AsyncHTTPHandler: HTTPHandler {
         private let bodyBytesMax: Int
         private let respond: Respond
         private let writer: HTTPResponseWriter
-        private let executor: LoopExecutor?
         private var body = Bytes()
         private var hasBegun = false
         private var task: Task<Void, Never>?
 
         init(
             _ head: HTTPRequestHead, _ stream: any HTTPServerStream, _ bodyBytesMax: Int,
-            _ respond: @escaping Respond, isOnLoop: Bool
+            _ respond: @escaping Respond
         ) {
-            executor = isOnLoop ? stream.workQueue.map(LoopExecutor.init) : nil
             self.head = head
             self.stream = stream
             self.bodyBytesMax = bodyBytesMax
@@ -81,7 +71,7 @@ public struct AsyncHTTPHandler: HTTPHandler {
                 head: head, body: isTooLarge ? [] : body, isTooLarge: isTooLarge)
             body = []
             let (respond, writer) = (respond, writer)
-            task = Task(executorPreference: executor) {
+            task = Task {
                 await respond(request, writer)
                 if writer.hasStarted {
                     writer.finish()

@@ -106,7 +106,7 @@ public final class HTTPResponseWriter: Sendable {
         if gone { callback() }
     }
 
-    func cancel() {
+    package func cancel() {
         let (callbacks, waiter) = state.withLock {
             $0.isCancelled = true
             let result = ($0.onCancel, $0.waiter)

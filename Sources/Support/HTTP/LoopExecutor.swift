@@ -14,7 +14,9 @@ public final class LoopExecutor: TaskExecutor {
 
     private let queue: any WorkQueue
 
-    init(_ queue: any WorkQueue) {
+    /// Nil if the stream's event loop takes no work.
+    package init?(of stream: any HTTPServerStream) {
+        guard let queue: any WorkQueue = stream.workQueue else { return nil }
         self.queue = queue
     }
 
@@ -26,9 +28,7 @@ public final class LoopExecutor: TaskExecutor {
 
     /// Runs `body` as a task on the stream's event loop would. The caller is on that loop.
     public static func run(on stream: any HTTPServerStream, _ body: () -> Void) {
-        guard let executor: LoopExecutor = stream.workQueue.map(LoopExecutor.init) else {
-            return body()
-        }
+        guard let executor = LoopExecutor(of: stream) else { return body() }
         let outer: UnsafeMutableRawPointer? = unsafe pthread_getspecific(key)
         unsafe pthread_setspecific(key, Unmanaged.passUnretained(executor).toOpaque())
         withExtendedLifetime(executor, body)

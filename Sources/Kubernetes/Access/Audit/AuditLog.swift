@@ -1,6 +1,5 @@
-import Basics
+public import Basics
 import Dispatch
-import Documents
 import Glibc
 import Host
 public import Logging
@@ -8,8 +7,9 @@ public import Logging
 /// A file of audit events, one JSON object a line, rotated by size.
 ///
 /// Events are written on a queue of its own, because the file's lock and the disk can block. Each
-/// request waits for its event, so the queue holds at most one for each open request.
-public final class AuditLog: Sendable {
+/// request waits for its event, so the queue holds at most one for each open request. Events
+/// that arrive during a write share the next one.
+public final class AuditLog: Sleeper {
     private struct File {
         var descriptor: Int32 = -1
         var hasFailed = false
@@ -21,6 +21,7 @@ public final class AuditLog: Sendable {
     private let backups: Int
     private let log: Logger
     private let file = Locked(File())
+    private let waiting: Locked<[(lines: [Bytes], done: @Sendable () -> Void)]> = Locked([])
     private let queue: DispatchQueue = DispatchQueue(label: "audit")
 
     /// Rotated files are named `path.1` (the newest) to `path.BACKUPS`.
@@ -41,21 +42,30 @@ public final class AuditLog: Sendable {
 
     deinit { file.withLock { _ = close($0.descriptor) } }
 
-    /// A failure is reported once in the server's log, and does not fail the request.
-    func append(_ event: JSON) async {
-        let line: Bytes = event.bytes() + [0x0a]
-        await withCheckedContinuation { continuation in
-            queue.async {
-                self.store(line)
-                continuation.resume()
-            }
+    /// Calls back on the log's queue after the write. A failure is reported once in the server's
+    /// log, and does not fail the request.
+    public func append(_ lines: [Bytes], _ done: @escaping @Sendable () -> Void) {
+        let isFirst: Bool = waiting.withLock {
+            $0.append((lines, done))
+            return $0.count == 1
+        }
+        if isFirst { WakeBatch.wake(self) }
+    }
+
+    /// Writes what waits.
+    public func wakeUp() {
+        queue.async {
+            let batch = self.waiting.withLock { exchange(&$0, with: []) }
+            self.store(batch.flatMap { $0.lines })
+            WakeBatch.whole { for entry in batch { entry.done() } }
         }
     }
 
-    private func store(_ line: Bytes) {
+    private func store(_ lines: [Bytes]) {
         file.withLock { file in
             do {
-                try write(line, to: &file)
+                var rest: ArraySlice<Bytes> = lines[...]
+                while let first: Bytes = rest.popFirst() { try write(first, &rest, to: &file) }
                 file.hasFailed = false
             } catch {
                 if !file.hasFailed { log.warning("audit events are being lost: \(error)") }
@@ -64,7 +74,8 @@ public final class AuditLog: Sendable {
         }
     }
 
-    private func write(_ line: Bytes, to file: inout File) throws {
+    /// Writes a line, and as many of the `rest` as fit into the same file.
+    private func write(_ line: Bytes, _ rest: inout ArraySlice<Bytes>, to file: inout File) throws {
         defer { flock(file.descriptor, LOCK_UN) }
         var size: Int = try lock(&file)
         if size > 0, size + line.count > bytesMax {
@@ -75,8 +86,13 @@ public final class AuditLog: Sendable {
             }
             size = try lock(&file)
         }
-        let written: Int = unsafe Glibc.write(file.descriptor, line, line.count)
-        guard written != line.count else { return }
+        var text: Bytes = line
+        while let next: Bytes = rest.first, text.count + next.count <= min(bytesMax - size, 1 << 20)
+        {
+            text += rest.removeFirst()
+        }
+        let written: Int = unsafe Glibc.write(file.descriptor, text, text.count)
+        guard written != text.count else { return }
         let error = FileError(operation: "write", path: path, code: written < 0 ? errno : ENOSPC)
         _ = ftruncate(file.descriptor, size)
         throw error

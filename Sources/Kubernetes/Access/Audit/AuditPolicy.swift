@@ -104,8 +104,8 @@ public struct AuditPolicy: Sendable {
 
     /// An empty list admits every value.
     private static func admits(_ rule: JSON, _ key: String, _ values: [String]) -> Bool {
-        let list: [String] = strings(rule, key)
-        return list.isEmpty || list.contains { values.contains($0) }
+        let list: [JSON] = rule[key]?.elements ?? []
+        return list.isEmpty || list.contains { $0.stringValue.map(values.contains) == true }
     }
 
     private static func strings(_ json: JSON, _ key: String) -> [String] {

@@ -1,34 +1,33 @@
-import Basics
+public import Basics
 public import Documents
 public import Identity
-import Objects
 
 /// The `audit.k8s.io/v1` Event of one request, written once for each stage.
 public final class AuditRecord {
     public let id: String
     public let level: AuditPolicy.Level
-    private let log: AuditLog
     private let decision: AuditPolicy.Decision
     private var event: JSON = ["kind": "Event", "apiVersion": "audit.k8s.io/v1"]
 
     /// Nil if the policy does not log the request.
     public init?(
-        _ log: AuditLog, _ user: UserInfo, _ request: AccessRequest, version: String, uri: String,
+        _ log: AuditLog, id: @autoclosure () -> String, _ user: UserInfo, _ request: AccessRequest,
+        version: String, uri: String,
         userAgent: String?, source: String?
     ) {
         guard let decision = log.policy.decide(user, request) else { return nil }
-        var random = SystemRandomNumberGenerator()
-        id = Names.uid(using: &random)
+        self.id = id()
         level = decision.level
-        self.log = log
         self.decision = decision
         event["level"] = .string(level.rawValue)
-        event["auditID"] = .string(id)
+        event["auditID"] = .string(self.id)
         event["requestURI"] = .string(uri)
         event["verb"] = .string(request.verb)
         event["user"] = user.json
         event["sourceIPs"] = source.map { .array([.string($0)]) }
-        event["userAgent"] = userAgent.map { .string(String($0.prefix(1024))) }
+        event["userAgent"] = userAgent.map {
+            .string($0.utf8.count <= 1024 ? $0 : String($0.prefix(1024)))
+        }
         let reference: KeyValuePairs<String, String> = [
             "resource": request.resource, "namespace": request.namespace, "name": request.name,
             "apiGroup": request.group, "apiVersion": version, "subresource": request.subresource,
@@ -51,15 +50,18 @@ public final class AuditRecord {
         if level == .requestResponse { event["responseObject"] = response().map(trimmed) }
     }
 
-    public func write(_ stage: AuditPolicy.Stage, status: JSON? = nil) async {
+    /// Sets an annotation of the events from now on.
+    public func annotate(_ key: String, _ value: String) {
+        event.set(.string(value), at: "annotations", key)
+    }
+
+    /// Appends the stage's line for `AuditLog.append`, unless the policy omits it.
+    public func add(_ stage: AuditPolicy.Stage, status: JSON? = nil, to lines: inout [Bytes]) {
         guard !decision.omittedStages.contains(stage.rawValue) else { return }
         event["stage"] = .string(stage.rawValue)
         event["stageTimestamp"] = .string(WallTime.now().rfc3339Micro)
         event["responseStatus"] = status
-        for (key, value) in AuditAnnotations.current.get()?.all ?? [:] {
-            event.set(.string(value), at: "annotations", key)
-        }
-        await log.append(event)
+        lines.append(event.bytes() + [0x0a])
     }
 
     private func trimmed(_ body: JSON) -> JSON {

@@ -2,6 +2,7 @@ import Basics
 import Documents
 import HTTP
 import Kinds
+import NIOCore
 import Objects
 
 /// A complete answer.
@@ -16,6 +17,8 @@ struct APIResponse: Sendable {
     var isPaced: Bool = false
     /// Each goes out as a `Warning` header, which kubectl prints.
     var warnings: [String] = []
+    /// The key of the object that the request has created.
+    var createdKey: Bytes?
     /// What the body was made from, if it may have to be encoded again.
     private var document: JSON?
 
@@ -68,16 +71,6 @@ struct APIResponse: Sendable {
 
     /// A response about `kind` in the media type that the client asked for. A body that was given
     /// as bytes comes from `Representation`, and so has that encoding already.
-    func negotiated(_ request: HTTPRequest, _ query: QueryParameters, _ kind: ResourceKind?)
-        -> APIResponse
-    {
-        guard let kind else { return self }
-        let accept: String? = request.head.headers.first("accept")
-        return encoded(
-            as: (try? Representation(accept: accept, query: query, kind: kind)) ?? .json, kind)
-    }
-
-    /// The same, when the client's choice is known.
     func encoded(as wanted: Representation, _ kind: ResourceKind) -> APIResponse {
         guard contentType == "application/json" else { return self }
         var copy = self
@@ -111,6 +104,23 @@ struct APIResponse: Sendable {
 
     func send(to writer: HTTPResponseWriter) {
         writer.respond(status: status, headers: allHeaders, body: body)
+    }
+
+    /// Whether sending it never waits.
+    var isOnePiece: Bool { remainder == nil && !isPaced }
+
+    /// Whether it has only a status and a body, which is in the form that the client asked for.
+    var isBare: Bool {
+        document == nil && warnings.isEmpty && headers.fields.isEmpty
+            && contentType.hasSameBytes(as: "application/json")
+    }
+
+    func send(on stream: any HTTPServerStream, headers: consuming HTTPHeaders) {
+        if self.headers.first("content-length") == nil {
+            headers.add("content-length", String(body.count))
+        }
+        stream.respond(
+            status: status, headers: headers, body: body.isEmpty ? nil : ByteBuffer(bytes: body))
     }
 
     /// Also sends the remainder, as fast as the client reads it.

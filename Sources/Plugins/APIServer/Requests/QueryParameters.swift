@@ -22,8 +22,6 @@ struct QueryParameters: Sendable {
 
     func has(_ name: String) -> Bool { items.contains { $0.name == name } }
 
-    func hasOnly(_ names: [String]) -> Bool { items.allSatisfy { names.contains($0.name) } }
-
     func all(_ name: String) -> [String] {
         items.filter { $0.name == name && !$0.value.isEmpty }.map(\.value)
     }

@@ -27,7 +27,9 @@ extension ResourceService {
     ) async throws(APIError) -> APIResponse {
         let result: WriteResult = try await pipeline.create(
             context.kind.storageKind, json, namespace: context.namespace, options)
-        return try context.response(result, status: 201)
+        var response: APIResponse = try context.response(result, status: 201)
+        response.createdKey = result.key
+        return response
     }
 
     /// Stores an object that the API server itself needs.

@@ -7,16 +7,6 @@ import Pipeline
 import Store
 
 extension ResourceService {
-    func get(_ context: RequestContext) async throws(APIError) -> APIResponse {
-        let version = try context.query["resourceVersion"].map(parsedResourceVersion)
-        guard
-            let item = try await read(
-                context.kind, namespace: context.info.namespace, name: context.info.name,
-                isSerializable: version == 0)
-        else { throw .notFound(context.kind, context.info.name) }
-        return APIResponse(body: try context.representation.body(item))
-    }
-
     func list(_ context: RequestContext) async throws(APIError) -> APIResponse {
         let (page, cursor): (Page, ListCursor) = try await open(context)
         var metadata: JSON = ["resourceVersion": .string(String(page.revision))]

@@ -84,35 +84,20 @@ final class ResourceService: Sendable {
 
     // MARK: - Verbs
 
-    func handle(_ context: RequestContext, _ writer: HTTPResponseWriter) async throws(APIError)
+    /// Serves a request that `ResourceTarget` has accepted, unless it only reads an object.
+    /// A stream has a writer.
+    func handle(_ context: RequestContext, _ writer: HTTPResponseWriter?) async throws(APIError)
         -> APIResponse?
     {
         let info = context.info
-        // As upstream, the old watch paths have no subresources, and a name needs its namespace.
-        let lacksNamespace: Bool = context.kind.isNamespaced && info.namespace.isEmpty
-        if info.hasWatchPrefix, !info.subresource.isEmpty || lacksNamespace && !info.name.isEmpty {
-            throw .unknownPath
-        }
-        if let part = info.connection {
-            try await connect(part, context, writer)
-            return nil
-        }
-        if !info.subresource.isEmpty { return try await subresource(context, writer) }
-        let needsName = info.verb == "update" || info.verb == "patch"
-        guard context.kind.verbs.contains(info.verb), !(needsName && info.name.isEmpty),
-            !(info.verb == "create" && !info.name.isEmpty)
-        else { throw .methodNotAllowed() }
-        try checkNamespaceInPath(context)
+        if let writer { return try await stream(context, writer) }
+        if !info.subresource.isEmpty { return try await subresource(context) }
         if context.kind == .binding { return try await bind(context) }
         if context.kind == .componentStatus { return try await componentStatuses(context) }
         if AccessControl.reviewKinds.contains(context.kind) { return try await review(context) }
         guard context.kind.isStored else { throw .methodNotAllowed() }
         switch info.verb {
-        case "get": return try await get(context)
         case "list": return try await list(context)
-        case "watch":
-            try await watch(context, writer)
-            return nil
         case "create": return try await create(context)
         case "update": return try await update(context)
         case "patch": return try await patch(context)
@@ -122,37 +107,29 @@ final class ResourceService: Sendable {
         }
     }
 
-    /// A namespaced object has a path in its namespace only; collections can be read across all.
-    private func checkNamespaceInPath(_ context: RequestContext) throws(APIError) {
-        let info = context.info
-        if context.kind == .namespace, info.namespace == info.name { return }
-        if context.kind.isNamespaced {
-            if info.namespace.isEmpty, info.verb != "list", info.verb != "watch" {
-                throw info.name.isEmpty ? .methodNotAllowed() : .unknownPath
-            }
-        } else if !info.namespace.isEmpty {
-            throw .unknownPath
-        }
-    }
-
-    private func subresource(_ context: RequestContext, _ writer: HTTPResponseWriter)
+    private func stream(_ context: RequestContext, _ writer: HTTPResponseWriter)
         async throws(APIError) -> APIResponse?
     {
-        let info = context.info
-        guard let subresource = Subresource(rawValue: info.subresource),
-            context.kind.hasSubresource(subresource)
-        else { throw .unknownPath }
-        try checkNamespaceInPath(context)
-        guard Discovery.verbs(of: subresource).contains(info.verb) else {
-            throw .methodNotAllowed()
+        if context.info.subresource == "log" { return try await log(context, writer) }
+        if let part = context.info.connection {
+            try await connect(part, context, writer)
+        } else {
+            guard context.kind.isStored, context.info.subresource.isEmpty else {
+                throw .methodNotAllowed()
+            }
+            try await watch(context, writer)
         }
+        return nil
+    }
+
+    private func subresource(_ context: RequestContext) async throws(APIError) -> APIResponse {
+        let info = context.info
+        guard let subresource = Subresource(rawValue: info.subresource) else { throw .unknownPath }
         switch (subresource, info.verb) {
         case (.scale, _): return try await scale(context)
         case (.token, _): return try await issueToken(context)
         case (.binding, _): return try await bind(context)
         case (.eviction, _): return try await evict(context)
-        case (.log, _): return try await log(context, writer)
-        case (_, "get"): return try await get(context)
         case (_, "update"): return try await update(context, subresource: subresource)
         case (_, "patch"): return try await patch(context, subresource: subresource)
         default: throw .methodNotAllowed()

@@ -1,15 +1,14 @@
+import Basics
 import HTTP
 import Identity
 import NIOCore
 
 /// Parts the two protocols of the API port: gRPC is the store, for node agents; the rest is REST.
 struct APIHandler: HTTPHandler {
-    private let api: AsyncHTTPHandler
     private let server: APIServer
     private let gate: (any HTTPHandler)?
 
-    init(api: AsyncHTTPHandler, server: APIServer, gate: (any HTTPHandler)?) {
-        self.api = api
+    init(server: APIServer, gate: (any HTTPHandler)?) {
         self.server = server
         self.gate = gate
     }
@@ -18,8 +17,12 @@ struct APIHandler: HTTPHandler {
         _ head: HTTPRequestHead, _ stream: any HTTPServerStream
     ) -> any HTTPRequestReceiver {
         guard head.headers.first("content-type")?.hasPrefix("application/grpc") == true else {
-            if server.answerGet(head, stream) { return Discard(stream: stream) }
-            return api.handle(head, stream)
+            guard head.isHTTP2 ? stream.isBodyless : head.endsRequest else {
+                return BodyCollector(head, stream, server)
+            }
+            let exchange = Exchange(HTTPRequest(head: head), stream, server)
+            exchange.start()
+            return exchange
         }
         let user: UserInfo = Identity(head.peer).info
         if let gate, user.nodeName != nil || user.networkHost != nil {
@@ -42,5 +45,46 @@ struct APIHandler: HTTPHandler {
         func receive(_ bytes: ByteBuffer) { stream.consumed(bytes.readableBytes) }
         func receiveEnd() {}
         func cancelled() {}
+    }
+}
+
+/// Starts an exchange when the body is complete or too large.
+private final class BodyCollector: HTTPRequestReceiver {
+    private let stream: any HTTPServerStream
+    private let server: APIServer
+    private var request: HTTPRequest
+    private var exchange: Exchange?
+
+    init(_ head: HTTPRequestHead, _ stream: any HTTPServerStream, _ server: APIServer) {
+        (self.stream, self.server, request) = (stream, server, HTTPRequest(head: head))
+        check(length: head.headers.first("content-length").flatMap { Int($0) } ?? 0)
+    }
+
+    func receive(_ bytes: ByteBuffer) {
+        stream.consumed(bytes.readableBytes)
+        check(length: request.body.count + bytes.readableBytes)
+        if exchange == nil { request.body.append(contentsOf: bytes.readableBytesView) }
+    }
+
+    func receiveEnd() {
+        guard exchange == nil else { return }
+        let made = Exchange(request, stream, server)
+        exchange = made
+        made.start()
+    }
+
+    func cancelled() { exchange?.cancelled() }
+
+    private func check(length: Int) {
+        guard length > Limits.apiBodyBytesMax else { return }
+        (request.body, request.isTooLarge) = ([], true)
+        receiveEnd()
+    }
+}
+
+extension HTTPRequestHead {
+    /// Whether no body follows this head over HTTP/1.1.
+    var endsRequest: Bool {
+        headers.first("content-length") == nil && headers.first("transfer-encoding") == nil
     }
 }

@@ -50,13 +50,10 @@ public final class APIServer: Sendable {
         public var log: Logger = .silent
 
         package var disabledAdmission: Set<AdmissionSwitch> = []
-        /// Whether repeated requests take the short way. Tests compare the two.
-        package var clearsRequests: Bool = true
 
         public init() {}
     }
 
-    static let briefBodyBytesMax: Int = 16 << 10
     /// For the API port. Requests run on these threads, so the store's ports must not share them.
     public static let eventLoops: any EventLoopGroup = MultiThreadedEventLoopGroup(
         numberOfThreads: ProcessLimits.eventLoops)
@@ -78,7 +75,7 @@ public final class APIServer: Sendable {
     let customKinds: CustomKindCatalog
     let health: HealthChecks
     let metrics = Metrics()
-    let clearances = Clearances()
+    let plans: PlanTable = PlanTable()
     let documents: Documents
     let flowControl: FlowControl = FlowControl()
     let historyTurns: TenantTurns = TenantTurns()
@@ -134,160 +131,7 @@ public final class APIServer: Sendable {
 
     /// For `HTTPServer.start`.
     public var handler: any HTTPHandler {
-        APIHandler(
-            api: AsyncHTTPHandler(bodyBytesMax: Limits.apiBodyBytesMax) { request, writer in
-                if await self.answerWrite(request, writer) { return }
-                if await self.answerList(request, writer) { return }
-                await self.respond(request, writer)
-            }.onEventLoop(), server: self, gate: options.makeGate?(pipeline))
-    }
-
-    /// Serves one request. A given `user` takes the place of the request's credentials.
-    public func respond(
-        _ request: HTTPRequest, _ writer: HTTPResponseWriter, as user: UserInfo? = nil
-    ) async {
-        guard let deadline = RequestDeadline(request.head) else {
-            return await serveAudited(request, writer, as: user, nil)
-        }
-        await deadline.enforce(on: writer) {
-            await self.serveAudited(request, writer, as: user, deadline)
-        }
-    }
-
-    private func serveAudited(
-        _ request: HTTPRequest, _ writer: HTTPResponseWriter, as user: UserInfo?,
-        _ deadline: RequestDeadline?
-    ) async {
-        guard options.auditLog != nil else {
-            return await serve(request, writer, as: user, deadline)
-        }
-        await AuditAnnotations.current.withValue(AuditAnnotations()) {
-            await serve(request, writer, as: user, deadline)
-        }
-    }
-
-    private func serve(
-        _ request: HTTPRequest, _ writer: HTTPResponseWriter, as given: UserInfo?,
-        _ deadline: RequestDeadline?
-    ) async {
-        var request: HTTPRequest = request
-        let started = MonotonicTime.now()
-        let query = QueryParameters(request.head.query)
-        let info = RequestInfo(
-            method: request.head.method, path: request.head.path, query: query)
-        let kind = Kinds.find(group: info.group, version: info.version, plural: info.resource)
-        metrics.requestStarted()
-        let audit: RequestAudit? = RequestAudit(options.auditLog, request, info)
-        var response: APIResponse?
-        var failure: APIError?
-        var claim: FlowControl.Claim?
-        var isLongList: Bool = false
-        defer { if isLongList, let claim { flowControl.endLongList(claim) } }
-        var turn: TenantTurns.Turn?
-        defer { if let turn { historyTurns.end(turn) } }
-        do throws(APIError) {
-            if options.isOutOfService(), !info.isMonitoring { throw APIError(.outOfService) }
-            let user: UserInfo = try await admit(
-                &request.head, as: given, info.action(query, kind), audit, &claim)
-            // A stream needs a seat to start, but does not keep it. Nor does a history call, which
-            // waits for its tenant's turn instead.
-            if let claim, info.isStream || info.isHistoryCall { flowControl.release(claim) }
-            turn = try await historyTurn(request, info, user)
-            let identity = Identity(info: user)
-            let touched: TouchedObjects? = audit?.touched
-            if info.isBrief(kind), request.body.count <= Self.briefBodyBytesMax {
-                response = try await route(request, info, query, kind, identity, writer, deadline)
-            } else {
-                response = try await withTaskExecutorPreference(offLoop()) {
-                    () async throws(APIError) in
-                    try await self.route(
-                        request, info, query, kind, identity, writer, deadline, touched)
-                }
-            }
-            if audit?.record?.level == AuditPolicy.Level.requestResponse {
-                try await response?.gather()
-            }
-            if response?.remainder != nil, let claim {
-                try flowControl.beginLongList(claim)
-                isLongList = true
-            }
-        } catch {
-            // Work that the deadline has cancelled fails in any way.
-            let error: APIError = deadline?.hasPassed == true ? RequestDeadline.error : error
-            failure = error
-            if deadline?.claim() != false {
-                if writer.hasStarted { writer.abort() } else { response = APIResponse(error) }
-            }
-            if error.code >= 500 {
-                options.log.warning(
-                    "\(request.head.method) \(request.head.path): \(error.code) \(error)")
-            }
-        }
-        if deadline?.claim() == false { (response, failure) = (nil, RequestDeadline.error) }
-        if let claim {
-            flowControl.release(claim)
-            response?.name(claim.uids)
-        }
-        await audit?.end(&response, failure)
-        // The request itself may have loaded a custom kind.
-        let served =
-            kind ?? Kinds.find(group: info.group, version: info.version, plural: info.resource)
-        if let answer: APIResponse = response?.negotiated(request, query, served) {
-            failure = await send(answer, to: writer, path: request.head.path) ?? failure
-        }
-        let code: Int = failure?.code ?? response?.status ?? 200
-        metrics.requestEnded(info, isKnown: kind != nil, code: code, started: started)
-    }
-
-    /// Sends all of a response. Returns why it broke off, if it did.
-    func send(_ response: APIResponse, to writer: HTTPResponseWriter, path: String) async
-        -> APIError?
-    {
-        do {
-            try await response.stream(to: writer)
-            return nil
-        } catch {
-            writer.abort()
-            options.log.warning("\(path): the list is incomplete: \(error)")
-            return error
-        }
-    }
-
-    private func route(
-        _ request: HTTPRequest, _ info: RequestInfo, _ query: QueryParameters,
-        _ kind: ResourceKind?, _ identity: Identity, _ writer: HTTPResponseWriter,
-        _ deadline: RequestDeadline?, _ touched: TouchedObjects? = nil
-    ) async throws(APIError) -> APIResponse? {
-        if request.isTooLarge { throw .tooLarge() }
-        if !info.isStream { _ = try query.timeoutMilliseconds() }
-        if let api: AggregatedAPI = try aggregatedAPI(for: info) {
-            guard deadline?.claim() != false else { throw RequestDeadline.error }
-            return try await api.forward(request, info, as: identity.info, writer)
-        }
-        if !info.namespace.isEmpty, info.verb == "list" || info.verb == "watch" {
-            try await checkPastVersion(info, query, kind, identity.info)
-        }
-        guard info.target == .resource else {
-            guard info.isHistoryCall else { return try await path(request, info, query) }
-            return try await history(request, info, query, identity, touched)
-        }
-        if info.group == UsageKinds.group { return try await usage.respond(request.head) }
-        let kind: ResourceKind = try await resolve(info, known: kind)
-        return try await service.handle(
-            try context(request, info, query, identity, kind), writer)
-    }
-
-    private func context(
-        _ request: HTTPRequest, _ info: RequestInfo, _ query: QueryParameters,
-        _ identity: Identity, _ kind: ResourceKind
-    ) throws(APIError) -> RequestContext {
-        RequestContext(
-            info: info, query: query, request: request, identity: identity,
-            representation: info.subresource == "log" || info.connection != nil
-                ? .json
-                : try Representation(
-                    accept: request.head.headers.first("accept"), query: query, kind: kind),
-            kind: kind)
+        APIHandler(server: self, gate: options.makeGate?(pipeline))
     }
 
     private func metricsPage() async -> String {
@@ -312,7 +156,7 @@ public final class APIServer: Sendable {
     }
 
     /// Everything that is no resource.
-    private func path(
+    func path(
         _ request: HTTPRequest, _ info: RequestInfo, _ query: QueryParameters
     ) async throws(APIError) -> APIResponse {
         guard info.verb == "get" || info.verb == "head" else {

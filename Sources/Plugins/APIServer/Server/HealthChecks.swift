@@ -24,7 +24,10 @@ struct HealthChecks: Sendable {
         let excluded = query.all("exclude")
         var checks = [Check(name: "ping", failure: nil), Check(name: "log", failure: logFailure())]
         if only.map({ $0 == "etcd" }) ?? !excluded.contains("etcd") {
-            checks.append(Check(name: "etcd", failure: await storeFailure(endpoint)))
+            let failure: String? = await withTaskExecutorPreference(offLoop()) {
+                await storeFailure(endpoint)
+            }
+            checks.append(Check(name: "etcd", failure: failure))
         }
         checks += startupChecks(endpoint)
         if let only {

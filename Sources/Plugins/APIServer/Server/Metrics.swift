@@ -44,10 +44,6 @@ final class Metrics: MetricSource {
     func watchStarted() { watches.add(1) }
     func watchEnded() { watches.add(-1) }
 
-    func requestEnded(_ info: RequestInfo, isKnown: Bool, code: Int, started: MonotonicTime) {
-        requestEnded(durations(info, isKnown: isKnown, code: code), started: started)
-    }
-
     func requestEnded(_ durations: Histogram, started: MonotonicTime) {
         durations.observe(from: started, to: MonotonicTime.now())
         inflight.add(-1)

@@ -4,7 +4,9 @@ import Documents
 import HTTP
 import History
 import Identity
+import Kinds
 import Objects
+import Pipeline
 
 /// Fills the audit record of one request, and those of the objects that a history call touches.
 final class RequestAudit {
@@ -13,6 +15,11 @@ final class RequestAudit {
     private let info: RequestInfo
     private var user: UserInfo = .anonymous
     private var impersonated: UserInfo?
+    private var isAllowed: Bool = false
+    /// Those that are not written yet.
+    private var events: [Bytes] = []
+    /// What admission adds.
+    let annotations: AuditAnnotations = AuditAnnotations()
     /// Nil unless the request is a history call.
     let touched: TouchedObjects?
     /// Nil until the user is known, and if the policy leaves the request out.
@@ -26,11 +33,26 @@ final class RequestAudit {
         touched = info.isHistoryCall ? TouchedObjects() : nil
     }
 
-    func begin(_ user: UserInfo, _ action: AccessRequest) async {
+    var hasEvents: Bool { !events.isEmpty }
+
+    /// Calls back, on another thread, when the events so far are written.
+    func write(_ done: @escaping @Sendable () -> Void) {
+        log.append(exchange(&events, with: []), done)
+    }
+
+    func begin(_ user: UserInfo, _ action: AccessRequest) {
         self.user = user
         record = makeRecord(action, version: info.version)
-        await record?.write(.received)
+        record?.add(.received, to: &events)
     }
+
+    func setDecision(isAllowed: Bool, reason: String) {
+        self.isAllowed = isAllowed
+        record?.annotate("authorization.k8s.io/decision", isAllowed ? "allow" : "forbid")
+        record?.annotate("authorization.k8s.io/reason", reason)
+    }
+
+    func startStream() { record?.add(.started, to: &events) }
 
     func setImpersonated(_ target: UserInfo) {
         impersonated = target
@@ -42,55 +64,60 @@ final class RequestAudit {
     ) -> AuditRecord? {
         let head: HTTPRequestHead = request.head
         let uri: String = head.query.isEmpty ? head.path : "\(head.path)?\(head.query)"
+        var random = BufferedRandom()
         return AuditRecord(
-            log, user, action, version: version,
+            log, id: Names.uid(using: &random), user, action, version: version,
             uri: shortensURI ? InputLimits.shortened(uri) : uri,
             userAgent: head.headers.first("user-agent"), source: head.remoteAddress)
     }
 
-    /// Writes the last event before the client gets `response`, which is nil after a stream.
-    func end(_ response: inout APIResponse?, _ error: APIError?) async {
-        for entry in touched?.entries ?? [] { await write(entry, error) }
+    /// Writes the events of a history call's objects, which may be many, one object at a time.
+    func writeTouched(_ error: APIError?) async {
+        for entry in touched?.entries ?? [] {
+            add(entry, error)
+            if hasEvents { await withCheckedContinuation { done in write { done.resume() } } }
+        }
+    }
+
+    /// Adds the last event. `response` is nil after a stream.
+    func end(_ response: APIResponse?, _ error: APIError?) {
         guard let record else { return }
-        response?.headers.set("audit-id", record.id)
+        for (key, value) in annotations.all { record.annotate(key, value) }
         let code: Int = error?.code ?? response?.status ?? 200
         // Only requests that were let in may fill the log with their bodies.
-        let decision: String? = AuditAnnotations.current.get()?.all["authorization.k8s.io/decision"]
-        if info.target == .resource, decision == "allow" {
+        if info.target == .resource, isAllowed {
             let body: Bytes = response?.body ?? []
             if info.verb == "create", info.name.isEmpty,
-                let name = Self.decode(error == nil ? body : request.body)?.path(
-                    "metadata", "name")?.stringValue
+                let name: String = response?.createdKey.flatMap(ResourceKind.parse)?.name
+                    ?? Self.decode(error == nil ? body : request.body)?.path("metadata", "name")?
+                    .stringValue
             {
                 record.setName(String(name.prefix(253)))
             }
             record.setBodies(request: Self.decode(request.body), response: Self.decode(body))
         }
         let success: JSON = ["metadata": [:], "code": .integer(Int64(code))]
-        await record.write(.complete, status: error?.status ?? success)
+        record.add(.complete, status: error?.status ?? success, to: &events)
     }
 
     /// Logs a part of a history call as the REST request with the same effect.
-    private func write(_ entry: TouchedObjects.Entry, _ error: APIError?) async {
+    private func add(_ entry: TouchedObjects.Entry, _ error: APIError?) {
         guard let record = makeRecord(entry.access, version: entry.version, shortensURI: true)
         else { return }
         if let impersonated { record.setImpersonated(impersonated) }
         let failure: APIError? = entry.isCommitted ? nil : error
         let success: JSON = ["metadata": [:], "code": entry.access.verb == "create" ? 201 : 200]
-        await AuditAnnotations.current.withValue(AuditAnnotations()) {
-            await record.write(.received)
-            for (key, value) in entry.annotations { AuditAnnotations.add(key, value) }
-            AuditAnnotations.add(
-                "authorization.k8s.io/decision", entry.isAllowed ? "allow" : "forbid")
-            if entry.isAllowed {
-                record.setBodies(
-                    request: entry.request, response: failure == nil ? entry.response : nil)
-            }
-            // The message may quote another object, for which the policy has another level.
-            var status: JSON? = failure?.status
-            for key in ["message", "details"] { status?[key] = nil }
-            await record.write(.complete, status: status ?? success)
+        record.add(.received, to: &events)
+        for (key, value) in entry.annotations { record.annotate(key, value) }
+        record.annotate("authorization.k8s.io/decision", entry.isAllowed ? "allow" : "forbid")
+        if entry.isAllowed {
+            record.setBodies(
+                request: entry.request, response: failure == nil ? entry.response : nil)
         }
+        // The message may quote another object, for which the policy has another level.
+        var status: JSON? = failure?.status
+        for key in ["message", "details"] { status?[key] = nil }
+        record.add(.complete, status: status ?? success, to: &events)
     }
 
     private static func decode(_ body: Bytes) -> JSON? {

@@ -1,6 +1,8 @@
 import Basics
 import HTTP
+import NIOCore
 import Objects
+import Synchronization
 
 /// Answers a request with 504 once its `timeout` has passed, and cancels its work.
 ///
@@ -8,48 +10,58 @@ import Objects
 final class RequestDeadline: Sendable {
     private enum Answerer { case work, timer }
 
+    private struct State: Sendable {
+        var answerer: Answerer?
+        var timer: Scheduled<Void>?
+        var hasPassed: Bool = false
+        var hasEnded: Bool = false
+    }
+
     static let error: APIError = .timeout("the request did not complete within its timeout")
 
     private let milliseconds: UInt64
-    private let answerer: Locked<Answerer?> = Locked(nil)
-    private let expired: Locked<Bool> = Locked(false)
+    private let state: Mutex<State> = Mutex(State())
 
-    var hasPassed: Bool { expired.withLock { $0 } }
+    var hasPassed: Bool { state.withLock { $0.hasPassed } }
 
     /// Nil for a stream, and for a request without a valid timeout.
-    init?(_ head: HTTPRequestHead) {
-        guard head.query.fields(separator: "&").contains(where: { $0.hasPrefix("timeout=") }) else {
+    init?(_ query: QueryParameters, _ info: RequestInfo) {
+        guard let milliseconds: UInt64 = try? query.timeoutMilliseconds(), !info.isStream else {
             return nil
         }
-        let query = QueryParameters(head.query)
-        guard !RequestInfo(method: head.method, path: head.path, query: query).isStream,
-            let milliseconds: UInt64 = try? query.timeoutMilliseconds()
-        else { return nil }
         self.milliseconds = milliseconds
     }
 
-    /// Returns when `work` has ended. It must call `claim` before it uses the writer.
-    func enforce(on writer: HTTPResponseWriter, _ work: @escaping @Sendable () async -> Void) async
-    {
-        await withTaskGroup(of: Void.self) { tasks in
-            tasks.addTask { await work() }
-            tasks.addTask {
-                do { try await Task.sleep(for: .milliseconds(self.milliseconds)) } catch { return }
-                self.expired.withLock { $0 = true }
-                if self.claim(as: .timer) { APIResponse(Self.error).send(to: writer) }
+    /// Starts the timer, unless the request has ended. The work must `claim` before it answers.
+    func enforce(on stream: any HTTPServerStream, cancel: @escaping @Sendable () -> Void) {
+        state.withLock { state in
+            guard !state.hasEnded else { return }
+            state.timer = stream.eventLoop.scheduleTask(in: .milliseconds(Int64(milliseconds))) {
+                self.state.withLock { $0.hasPassed = true }
+                let response = APIResponse(Self.error)
+                if self.claim(as: .timer) {
+                    response.send(on: stream, headers: response.allHeaders)
+                }
+                cancel()
             }
-            await tasks.next()
-            tasks.cancelAll()
         }
+    }
+
+    func end() {
+        let timer: Scheduled<Void>? = state.withLock {
+            $0.hasEnded = true
+            return $0.timer.take()
+        }
+        timer?.cancel()
     }
 
     /// Reserves the answer for the work. False if the client has been told of the timeout.
     func claim() -> Bool { claim(as: .work) }
 
     private func claim(as wanted: Answerer) -> Bool {
-        answerer.withLock { answerer in
-            answerer = answerer ?? wanted
-            return answerer == wanted
+        state.withLock {
+            $0.answerer = $0.answerer ?? wanted
+            return $0.answerer == wanted
         }
     }
 }

@@ -1,0 +1,95 @@
+import Audit
+import Basics
+import Fairness
+import HTTP
+import Identity
+import Objects
+import Pipeline
+import RBAC
+import Store
+
+/// The stages that let a request in.
+extension Exchange {
+    func authenticate() throws(APIError) -> Step {
+        if server.options.isOutOfService(), !info.isMonitoring { throw APIError(.outOfService) }
+        return plan.caller == nil ? .wait : .next
+    }
+
+    func waitForUser() async throws(APIError) {
+        do throws(APIError) {
+            authenticated = try await server.identify(request.head)
+            if let external = server.options.externalAccess, user == .anonymous,
+                !external.allowsAnonymous(path: request.head.path)
+            {
+                throw APIError.unauthorized
+            }
+        } catch {
+            audit?.begin(authenticated ?? UserInfo(name: "", groups: []), action)
+            throw error
+        }
+    }
+
+    func auditArrival() -> Step {
+        audit?.begin(user, action)
+        return writeAudit()
+    }
+
+    func waitForImpersonation() async throws(APIError) {
+        guard let wanted: UserInfo = request.head.headers.impersonatedUser else { return }
+        authenticated = try await server.access.impersonate(wanted, by: user)
+        audit?.setImpersonated(user)
+    }
+
+    func takeSeat() -> Step {
+        guard let caller: RequestPlan.Caller = plan.caller else {
+            claim = server.flowControl.claim(user, action)
+            return .wait
+        }
+        claim = server.flowControl.claim(caller.flow)
+        return claim?.isSeated == false ? .wait : .next
+    }
+
+    func authorize() -> Step {
+        // These calls authorize each object that they read or write.
+        if info.isHistoryCall { return .next }
+        return plan.caller?.permission != nil && !hasWaited && audit == nil ? .next : .wait
+    }
+
+    func waitForDecision() async throws(APIError) {
+        var checked: AccessRequest = action
+        var decision: AccessDecision = try await server.access.authorizer.decide(user, checked)
+        if decision.verdict == .allow, checked.isInteractive {
+            checked.verb = "create"
+            decision = try await server.access.authorizer.decide(user, checked)
+        }
+        let isAllowed: Bool = try decision.isAllowed()
+        audit?.setDecision(isAllowed: isAllowed, reason: decision.reason)
+        if isAllowed { return }
+        var refusal: APIError = checked.refusal(user)
+        if !decision.reason.isEmpty { refusal.message += ": " + decision.reason }
+        throw refusal
+    }
+
+    func auditStart() -> Step {
+        if plan.isStream { audit?.startStream() }
+        return writeAudit()
+    }
+
+    /// A stream needs a seat to start, but does not keep it. Nor does a history call, which waits
+    /// for its tenant's turn instead.
+    func takeTurn() -> Step {
+        if plan.isStream || info.isHistoryCall, let claim { server.flowControl.release(claim) }
+        return info.isHistoryCall ? .wait : .next
+    }
+
+    /// The request goes on when its events so far are in the file.
+    func writeAudit() -> Step {
+        guard let audit, audit.hasEvents else { return .next }
+        hasWaited = true
+        audit.write { [self] in
+            guard let loop: any WorkQueue = stream.workQueue else { return proceed() }
+            loop.run { self.proceed() }
+        }
+        return .handedOver
+    }
+}

@@ -1,0 +1,204 @@
+import Audit
+import Basics
+import CustomResources
+import Fairness
+import HTTP
+import Logging
+import NIOCore
+import Objects
+import Pipeline
+import Store
+
+/// The stages that make the response and send it.
+extension Exchange {
+    private static let briefBodyBytesMax: Int = 16 << 10
+
+    func route() throws(APIError) -> Step {
+        if request.isTooLarge { throw .tooLarge() }
+        if deadline == nil, !plan.isStream { _ = try query.timeoutMilliseconds() }
+        guard plan.isOwnResource else { return .wait }
+        return try server.aggregatedAPI(for: info) == nil ? .next : .wait
+    }
+
+    /// Serves aggregated APIs, usage figures, and paths that name no resource.
+    func waitForOtherHandler() async throws(APIError) {
+        let api: AggregatedAPI? = try server.aggregatedAPI(for: info)
+        if api == nil, plan.isOwnResource { return }
+        skipResourceStages()
+        request.head.headers.removeCredentials()
+        response = try await withTaskExecutorPreference(offLoop(if: !info.isHealthCheck)) {
+            () async throws(APIError) -> APIResponse? in
+            if let api {
+                guard deadline?.claim() != false else { throw RequestDeadline.error }
+                return try await api.forward(request, info, as: user, writer())
+            }
+            if info.target == .resource { return try await server.usage.respond(request.head) }
+            guard info.isHistoryCall else { return try await server.path(request, info, query) }
+            return try await server.history(
+                request, info, query, Identity(info: user), audit?.touched)
+        }
+    }
+
+    func resolve() -> Step {
+        guard let target else { return .wait }
+        return target.isCustom ? .wait : .next
+    }
+
+    func waitForKind() async throws(APIError) {
+        let kind: ResourceKind = try await withTaskExecutorPreference(offLoop()) {
+            () async throws(APIError) in try await server.resolve(info, known: target?.kind)
+        }
+        if kind !== target?.kind { target = ResourceTarget(kind, info, request.head, query) }
+    }
+
+    /// The store answers a get by a callback, often before this returns.
+    func handle() throws(APIError) -> Step {
+        guard let target else { throw .unknownPath }
+        if let fault: APIError = target.fault { throw fault }
+        guard target.readsObject else { return .wait }
+        var range = RangeRequest(.key(target.kind.key(namespace: info.namespace, name: info.name)))
+        range.isSerializable = try query["resourceVersion"].map(parsedResourceVersion) == 0
+        LoopExecutor.run(on: stream) {
+            server.service.store.range(range) { [self] result in
+                do throws(APIError) {
+                    let read: RangeResponse = try result.mapError { APIError($0) }.get()
+                    guard let found: KeyValue = read.keyValues.first else {
+                        throw APIError.notFound(target.kind, info.name)
+                    }
+                    item = try StoredItem(kind: target.kind, keyValue: found)
+                    proceed()
+                } catch {
+                    proceed(after: error)
+                }
+            }
+        }
+        return .handedOver
+    }
+
+    func waitForHandler() async throws(APIError) {
+        guard let target else { throw .unknownPath }
+        if !info.namespace.isEmpty, info.verb == "list" || info.verb == "watch" {
+            try await server.checkPastVersion(info, query, target.kind, user)
+        }
+        if plan.isStream { request.head.headers.removeCredentials() }
+        let context = RequestContext(
+            info: info, query: query, request: request, identity: Identity(info: user),
+            representation: target.representation, kind: target.kind)
+        let writer: HTTPResponseWriter? = plan.isStream ? self.writer() : nil
+        if target.isBrief, request.body.count <= Self.briefBodyBytesMax {
+            response = try await server.service.handle(context, writer)
+        } else {
+            response = try await withTaskExecutorPreference(offLoop()) {
+                () async throws(APIError) in try await server.service.handle(context, writer)
+            }
+        }
+    }
+
+    func present() throws(APIError) -> Step {
+        guard let item, let target else { return .next }
+        if target.kind.custom?.isCurrent(item.stored, revision: item.revision) == false {
+            return .wait
+        }
+        response = APIResponse(body: try target.representation.body(item))
+        return .next
+    }
+
+    func waitForConversion() async throws(APIError) {
+        guard let item, let target else { return }
+        response = try await withTaskExecutorPreference(offLoop()) { () async throws(APIError) in
+            APIResponse(body: try target.representation.body(await StoredItem.presented([item])[0]))
+        }
+    }
+
+    func limitList() throws(APIError) -> Step {
+        guard response?.remainder != nil else { return .next }
+        if audit?.record?.level == AuditPolicy.Level.requestResponse { return .wait }
+        if let claim { try server.flowControl.beginLongList(claim) }
+        isLongList = true
+        return .next
+    }
+
+    func waitForWholeList() async throws(APIError) {
+        var whole: APIResponse? = response.take()
+        try await whole?.gather()
+        response = whole
+    }
+
+    /// Decides what the client is told, and gives up the seat.
+    func conclude() -> Step {
+        // Work that the deadline has cancelled fails in any way.
+        if failure != nil, deadline?.hasPassed == true { failure = RequestDeadline.error }
+        if let failure, failure.code >= 500 {
+            server.options.log.warning(
+                "\(request.head.method) \(request.head.path): \(failure.code) \(failure)")
+        }
+        if deadline?.claim() == false {
+            (response, failure) = (nil, RequestDeadline.error)
+        } else if let failure, usedWriter?.hasStarted != true {
+            response = APIResponse(failure)
+        } else if failure != nil {
+            usedWriter?.abort()
+        }
+        if let claim { server.flowControl.release(claim) }
+        return audit?.touched == nil ? .next : .wait
+    }
+
+    func auditEnd() -> Step {
+        audit?.end(response, failure)
+        return writeAudit()
+    }
+
+    func send() -> Step {
+        guard let response else {
+            if usedWriter?.hasStarted == true {
+                usedWriter?.finish()
+            } else if failure == nil {
+                writer().respond(status: 500)
+            }
+            return .next
+        }
+        // swift-nio hands in the next pipelined request from within the end of a response, unless
+        // the request is still being read. Answering in place could then recurse without bound.
+        let mayRecurse: Bool = !hasWaited && !request.head.isHTTP2 && !request.head.endsRequest
+        guard response.isOnePiece, !mayRecurse else { return .wait }
+        if response.isBare, target === plan.target, var headers: HTTPHeaders = plan.headers {
+            if let id: String = audit?.record?.id { headers.add("audit-id", id) }
+            response.send(on: stream, headers: headers)
+        } else {
+            let finished: APIResponse = finished(response)
+            finished.send(on: stream, headers: finished.allHeaders)
+        }
+        return .next
+    }
+
+    func waitForClient() async {
+        do {
+            try await response.map(finished)?.stream(to: writer())
+        } catch {
+            writer().abort()
+            server.options.log.warning("\(request.head.path): the list is incomplete: \(error)")
+            failure = error
+        }
+    }
+
+    func end() -> Step {
+        deadline?.end()
+        if isLongList, let claim { server.flowControl.endLongList(claim) }
+        if let turn { server.historyTurns.end(turn) }
+        let code: Int = failure?.code ?? response?.status ?? 200
+        // The connection keeps this object until its client has read everything.
+        (response, item) = (nil, nil)
+        let durations: Histogram =
+            (code == 200 ? plan.durations : nil)
+            ?? server.metrics.durations(info, isKnown: plan.target != nil, code: code)
+        server.metrics.requestEnded(durations, started: started)
+        return .handedOver
+    }
+
+    private func finished(_ response: APIResponse) -> APIResponse {
+        var named: APIResponse = response
+        named.name(claim?.uids)
+        if let id: String = audit?.record?.id { named.headers.add("audit-id", id) }
+        return target.map { named.encoded(as: $0.representation, $0.kind) } ?? named
+    }
+}

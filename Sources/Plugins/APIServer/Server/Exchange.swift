@@ -1,0 +1,203 @@
+import Basics
+import Fairness
+import HTTP
+import Identity
+import NIOCore
+import Objects
+import Synchronization
+
+/// Takes one request through the stages. See docs/internals/api-server.md.
+///
+/// Stages run in place, starting on the connection's event loop. A request gets a task only when a
+/// stage has to wait, and a timer only if it outlives its first turn.
+final class Exchange: HTTPRequestReceiver, @unchecked Sendable {
+    // Sendable because one thread at a time runs the stages, and others touch only `control`.
+    enum Stage: Int {
+        case authenticate, auditArrival, impersonate, takeSeat, authorize, auditStart, takeTurn
+        case route, resolve, handle, present, limitList
+        /// A request that fails continues here.
+        case conclude
+        case auditEnd, send, end
+    }
+
+    enum Step {
+        case next
+        /// The stage continues in `wait`.
+        case wait
+        /// The stage's callback calls `proceed`, and may have done so already.
+        case handedOver
+    }
+
+    private struct Control: Sendable {
+        var task: Task<Void, Never>?
+        var writer: HTTPResponseWriter?
+        var isCancelled: Bool = false
+        var isClientGone: Bool = false
+    }
+
+    let server: APIServer
+    let stream: any HTTPServerStream
+    let started: MonotonicTime = .now()
+    let query: QueryParameters
+    let plan: RequestPlan
+    let info: RequestInfo
+    let audit: RequestAudit?
+    let deadline: RequestDeadline?
+    var request: HTTPRequest
+    /// Nil while the user is that of the plan.
+    var authenticated: UserInfo?
+    var claim: FlowControl.Claim?
+    var turn: TenantTurns.Turn?
+    var target: ResourceTarget?
+    /// What a get has read.
+    var item: StoredItem?
+    /// Nil after a stream.
+    var response: APIResponse?
+    var failure: APIError?
+    var isLongList: Bool = false
+    /// Whether the plan's checks are no longer of this moment.
+    var hasWaited: Bool = false
+    private(set) var usedWriter: HTTPResponseWriter?
+    private var stage: Stage = .authenticate
+    private let control: Mutex<Control> = Mutex(Control())
+
+    init(_ request: HTTPRequest, _ stream: any HTTPServerStream, _ server: APIServer) {
+        self.server = server
+        self.stream = stream
+        self.request = request
+        query = QueryParameters(request.head.query)
+        (plan, info) = server.plan(request.head, query)
+        target = plan.target
+        audit = RequestAudit(server.options.auditLog, request, info)
+        deadline = RequestDeadline(query, info)
+    }
+
+    var user: UserInfo { authenticated ?? plan.caller?.user ?? .anonymous }
+    var action: AccessRequest { info.action(query, plan.target?.kind) }
+
+    /// Call it once, on the event loop.
+    func start() {
+        server.metrics.requestStarted()
+        if run() { startTask() }
+        deadline?.enforce(on: stream) { self.cancel(isClientGone: false) }
+    }
+
+    /// Goes on after a stage that was handed over.
+    func proceed(after error: APIError? = nil) {
+        advance(after: error)
+        if run() { startTask() }
+    }
+
+    /// For a response that is not sent in one piece.
+    func writer() -> HTTPResponseWriter {
+        if let usedWriter { return usedWriter }
+        let made = HTTPResponseWriter(stream)
+        usedWriter = made
+        let isClientGone: Bool = control.withLock {
+            $0.writer = made
+            return $0.isClientGone
+        }
+        if isClientGone { made.cancel() }
+        return made
+    }
+
+    func receive(_ bytes: ByteBuffer) { stream.consumed(bytes.readableBytes) }
+    func receiveEnd() {}
+    func cancelled() { cancel(isClientGone: true) }
+
+    /// Runs stages, and returns true at one that needs a task.
+    private func run() -> Bool {
+        while true {
+            do throws(APIError) {
+                switch try begin(stage) {
+                case .next: advance(after: nil)
+                case .wait: return true
+                case .handedOver: return false
+                }
+            } catch {
+                advance(after: error)
+            }
+        }
+    }
+
+    private func begin(_ stage: Stage) throws(APIError) -> Step {
+        switch stage {
+        case .authenticate: try authenticate()
+        case .auditArrival: auditArrival()
+        case .impersonate: plan.isImpersonating ? .wait : .next
+        case .takeSeat: takeSeat()
+        case .authorize: authorize()
+        case .auditStart: auditStart()
+        case .takeTurn: takeTurn()
+        case .route: try route()
+        case .resolve: resolve()
+        case .handle: try handle()
+        case .present: try present()
+        case .limitList: try limitList()
+        case .conclude: conclude()
+        case .auditEnd: auditEnd()
+        case .send: send()
+        case .end: end()
+        }
+    }
+
+    private func wait(at stage: Stage) async throws(APIError) {
+        switch stage {
+        case .authenticate: try await waitForUser()
+        case .impersonate: try await waitForImpersonation()
+        case .takeSeat: if let claim { try await server.flowControl.wait(for: claim) }
+        case .authorize: try await waitForDecision()
+        case .takeTurn: turn = try await server.historyTurn(request, info, user)
+        case .route: try await waitForOtherHandler()
+        case .resolve: try await waitForKind()
+        case .handle: try await waitForHandler()
+        case .present: try await waitForConversion()
+        case .limitList: try await waitForWholeList()
+        case .conclude: await audit?.writeTouched(failure)
+        case .send: await waitForClient()
+        case .auditArrival, .auditStart, .auditEnd, .end: break
+        }
+    }
+
+    /// Leaves out the stages that serve a resource.
+    func skipResourceStages() { stage = .present }
+
+    private func advance(after error: APIError?) {
+        if let error { failure = error }
+        stage = error == nil ? Stage(rawValue: stage.rawValue + 1) ?? .end : .conclude
+    }
+
+    private func startTask() {
+        hasWaited = true
+        let annotations: AuditAnnotations? = audit?.annotations
+        let cancelled: Task<Void, Never>? = control.withLock { control in
+            control.task = Task(executorPreference: LoopExecutor(of: stream)) {
+                guard let annotations else { return await self.waitAndRun() }
+                await AuditAnnotations.current.withValue(annotations) { await self.waitAndRun() }
+            }
+            return control.isCancelled ? control.task : nil
+        }
+        cancelled?.cancel()
+    }
+
+    private func waitAndRun() async {
+        repeat {
+            do {
+                try await wait(at: stage)
+                advance(after: nil)
+            } catch {
+                advance(after: error)
+            }
+        } while run()
+    }
+
+    private func cancel(isClientGone: Bool) {
+        let now: Control = control.withLock {
+            $0.isCancelled = true
+            $0.isClientGone = $0.isClientGone || isClientGone
+            return $0
+        }
+        if isClientGone { now.writer?.cancel() }
+        now.task?.cancel()
+    }
+}
