@@ -18,6 +18,7 @@ import Testing
         let fixture = try Fixture {
             $0.packing = .eager
             $0.packing.stepBytes = 100_000
+            $0.packing.deltas = DeltaRules()
             adjust(&$0)
         }
         var random = SeededRandom(seed: 5)
@@ -62,6 +63,7 @@ import Testing
         let packed = try Fixture {
             $0.packing = .eager
             $0.packing.stepBytes = [1, 5000, 100_000][Int(seed % 3)]
+            $0.packing.deltas = DeltaRules()
             if seed % 4 == 0 { $0.packing.prefixes = [Bytes("b".utf8)] }
         }
         var operations = RandomOperations(random: SeededRandom(seed: seed))

@@ -112,7 +112,7 @@ package final class SnapshotSpool: Sendable {
             }
             let header = try SnapshotFile.save(stream, to: own, room: ownRoom)
             // A database of etcd is not compressed.
-            try room.take(UInt64(clamping: keyspace.fileUsage().bytesInUse))
+            try room.take(keyspace.expandedBytes())
             try EtcdDatabase.write(snapshot: own, to: path)
             return header.revision
         }

@@ -146,6 +146,14 @@ public final class Keyspace: Sendable {
         return (usage.fileBytes, usage.bytesInUse)
     }
 
+    /// The full size of the records that are stored as deltas; 0 if there are none.
+    public var replacedBytes: UInt64 { stored.withLock { $0.replacedBytes } }
+
+    /// The bytes in use, with each delta at its full size: what a snapshot has to go through.
+    public func expandedBytes() -> UInt64 {
+        UInt64(clamping: fileUsage().bytesInUse).saturatingAdd(replacedBytes)
+    }
+
     /// The free part of the file that no reader holds.
     public func reusableBytes() -> Int64 {
         guard let environment = readers.environment,

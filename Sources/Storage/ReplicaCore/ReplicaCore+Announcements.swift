@@ -4,7 +4,7 @@ import Raft
 /// until it says something else or connects anew.
 extension ReplicaCore {
     var ownAnnouncement: Announcement {
-        var own: Announcement = .readsOrigins
+        var own: Announcement = [.readsOrigins, .readsDeltas]
         if version.stored >= .origins { own.insert(.takesOrigins) }
         if canLead { own.insert(.canLead) }
         if freePages.isWanted { own.insert(.wantsToDefragment) }

@@ -24,7 +24,7 @@ extension ReplicaCore {
         let limits = SpaceLimits(totalBytes: disk.totalBytes)
         let verdict: SpaceLimits.BacklogVerdict = limits.verdict(
             onBacklog: bytes, unwritten: unwritten, disk,
-            used: UInt64(clamping: keyspace.fileUsage().bytesInUse))
+            used: keyspace.expandedBytes())
         switch verdict {
         case .take: break
         case .wait: return false

@@ -24,7 +24,7 @@ extension ReplicaCore {
     /// large as that keeps both in proportion. One of many small changes takes longer to apply
     /// than to read, and may grow to a quarter of it.
     private func dueGrowth() -> UInt64 {
-        let data = snapshots.dataBytes ?? UInt64(max(0, keyspace.fileUsage().bytesInUse))
+        let data = snapshots.dataBytes ?? keyspace.expandedBytes()
         snapshots.dataBytes = data
         return snapshots.changes < Self.changesMax ? data : data / 4
     }

@@ -328,7 +328,15 @@ public final class ReplicaCore {
     /// Not while a member may run release 0.3: until then this one can go back, too.
     private func packRecords() throws(ReplicaFailure) {
         guard isStateKnown, !space.isLow, version.stored >= .packedRecords else { return }
-        do throws(KeyspaceError) { try keyspace.packStep() } catch { throw ReplicaFailure(error) }
+        // Likewise the first delta waits until no member runs 0.4.
+        let allowsDeltas: Bool =
+            keyspace.replacedBytes > 0
+            || cluster.members.allSatisfy {
+                $0.id == memberID || announcements.heard[$0.id]?.contains(.readsDeltas) == true
+            }
+        do throws(KeyspaceError) { try keyspace.packStep(allowsDeltas: allowsDeltas) } catch {
+            throw ReplicaFailure(error)
+        }
     }
 
     /// In a new cluster one replica does not wait for an election timeout.

@@ -20,6 +20,7 @@ extension Simulation {
         } catch {
             return tell(replica, .snapshotSaved(.failure(error)))
         }
+        if keyspace.replacedBytes > 0 { coverage.noteReached(.snapshotOfDeltas, times: 1) }
         let time = now + 1_000 + below(50_000)
         queue.add(.snapshotSaved(replica.number, epoch: replica.epoch), at: time)
     }

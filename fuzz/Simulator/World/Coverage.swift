@@ -41,6 +41,8 @@ public struct Coverage: Sendable, Hashable {
         case interruptedRound, gatheredRead
         /// A quorum served reads and writes under a partition that did not heal.
         case servedInPartition
+        /// A snapshot was taken of a keyspace with delta records.
+        case snapshotOfDeltas
     }
 
     /// Row by fault in the order of `FaultKind.allCases`; then a number for each finding, and for

@@ -20,6 +20,7 @@ extension Applier {
             previousRevision: existing?.revision ?? 0, previousSub: existing?.sub ?? 0)
         let hash = try append(&header, key, value, at: position)
         stored.note(hash, over: existing?.recordHash, isDelete: false)
+        if existing != nil { largestUpdateBytes = max(largestUpdateBytes, value.count) }
         let entry = IndexEntry(position, header, hash: hash)
         if header.isInHistory { try addToHistory(entry, key) }
         try setCurrent(entry, key)
@@ -194,9 +195,23 @@ extension Applier {
     }
 
     /// Removes a record; nothing happens when it is gone already.
-    func eraseRecord(at position: RecordPosition) throws(KeyspaceError) {
+    mutating func eraseRecord(at position: RecordPosition) throws(KeyspaceError) {
+        guard try !eraseChunks(at: position, isDelta: false), stored.hasDeltas,
+            let header: RecordHeader = try view.header(at: position),
+            try eraseChunks(at: position, isDelta: true)
+        else { return }
+        stored.replacedBytes = stored.replacedBytes.saturatingSubtract(header.fullBytes)
+    }
+
+    /// Removes one form of a record, and returns whether it was there.
+    func eraseChunks(at position: RecordPosition, isDelta: Bool) throws(KeyspaceError) -> Bool {
         var chunk: UInt32 = 0
-        while unsafe try withRaw(of: RecordKey(position, chunk: chunk), eraseChunk) { chunk += 1 }
+        while unsafe try withRaw(
+            of: RecordKey(position, chunk: chunk, isDelta: isDelta), eraseChunk)
+        {
+            chunk += 1
+        }
+        return chunk > 0
     }
 
     private func eraseChunk(_ key: UnsafeRawBufferPointer) throws(KeyspaceError) -> Bool {

@@ -17,6 +17,8 @@ import LMDB
     private(set) var isAwaited = true
     /// Memory for what transactions of this batch read into their answers.
     var answerBytesLeft = Int.max
+    /// The longest value that has replaced another one in this transaction.
+    var largestUpdateBytes: Int = 0
 
     @unsafe init(
         _ changes: TransactionChanges, _ tables: Tables, _ stored: StoredState,

@@ -96,6 +96,9 @@ extension Keyspace {
             batch, applier.groups, began: began, commitBegan: commitBegan, ended: .now())
         let after = applier.stored
         stored.withLock { $0 = after }
+        if applier.largestUpdateBytes >= options.packing.deltas.valueBytesMin {
+            packer.noteLargeUpdate(at: after.state.revision)
+        }
         hub.publish(applier.groups, after.state)
         compactionWaiters.reached(after.compactDone)
     }

@@ -55,10 +55,18 @@ extension KeyspaceScan {
     ) throws(KeyspaceError) -> (loose: Found, others: Found, lost: [Lost]) {
         guard !changes.isEmpty else { return ([:], [:], []) }
         let wanted = try addingChangesBefore(changes, elsewhere)
-        let loose = Self.find(wanted, in: visitLoose)
+        var loose = Self.find(wanted, in: visitLoose)
         let rest = wanted.filter { loose[$0.position] == nil }
         let others = Self.find(rest) { visitCopies(elsewhere, $0) }
-        return (loose, others, rest.filter { others[$0.position] == nil })
+        let lost = rest.filter { others[$0.position] == nil }
+        let deltas = Self.find(lost, areDeltas: true, in: visitLoose)
+        let bases = loose.merging(others) { own, _ in own }.merging(deltas) { own, _ in own }
+        try slice { slice, _ in
+            for (position, delta) in deltas {
+                loose[position] = expanded(delta, slice, found: bases)
+            }
+        }
+        return (loose, others, lost.filter { loose[$0.position] == nil })
     }
 
     /// Adds to lost changes those before them that are lost, too, and that nothing else names. All
@@ -95,17 +103,20 @@ extension KeyspaceScan {
         }
     }
 
-    private static func find(_ missing: [Lost], in visit: (ChunkVisitor) -> Void) -> Found {
+    private static func find(
+        _ missing: [Lost], areDeltas: Bool = false, in visit: (ChunkVisitor) -> Void
+    ) -> Found {
         guard !missing.isEmpty else { return [:] }
         let positions = Set(missing.map(\.position))
         var chunks: [RecordPosition: [UInt32: Bytes]] = [:]
         visit { key, name, value in
+            guard key.isDelta == areDeltas else { return }
             guard positions.contains(key.position), RecordAssembly.isIntact(name, value) else {
                 return
             }
             chunks[key.position, default: [:]][key.chunk] = value
         }
-        return assemble(chunks)
+        return assemble(chunks, areDeltas: areDeltas)
     }
 
     /// Records on leaves, whether the tree leads to them or not. What is not named by an index or
@@ -135,13 +146,14 @@ extension KeyspaceScan {
         }
     }
 
-    private static func assemble(_ chunks: [RecordPosition: [UInt32: Bytes]]) -> Found {
+    private static func assemble(
+        _ chunks: [RecordPosition: [UInt32: Bytes]], areDeltas: Bool
+    ) -> Found {
         var found: Found = [:]
         for (position, parts) in chunks {
             var assembly = RecordAssembly()
             for number in parts.keys.sorted() {
-                let key = RecordKey(position, chunk: number)
-                let name = unsafe withUnsafeBytes(of: key) { unsafe Bytes($0) }
+                let name: Bytes = RecordKey(position, chunk: number, isDelta: areDeltas).encode()
                 _ = assembly.take(name, parts[number] ?? [], page: 0)
             }
             if let whole = assembly.finish().complete { found[position] = whole }
@@ -195,7 +207,8 @@ extension KeyspaceScan {
             }
         }
         var last = RecordPosition.none
-        func take(_ whole: RecordAssembly.Whole) {
+        func take(_ stored: RecordAssembly.Whole?, _ slice: Slice) {
+            guard let stored, let whole = expanded(stored, slice, found: found) else { return }
             visitFound(before: whole.position)
             // Out of order, or here twice: the index of the loader takes each once, rising.
             guard last < whole.position else { return }
@@ -204,11 +217,11 @@ extension KeyspaceScan {
             visit(whole)
         }
         var assembly = RecordAssembly()
-        try walk("records") { node, _ in
-            if let whole = assembly.take(node.key, node.value, page: 0).complete { take(whole) }
+        try walk("records") { node, slice in
+            take(assembly.take(node.key, node.value, page: 0).complete, slice)
         } damaged: { _ in
         }
-        if let whole = assembly.finish().complete { take(whole) }
+        try slice { slice, _ in take(assembly.finish().complete, slice) }
         visitFound(before: nil)
     }
 

@@ -24,8 +24,8 @@ extension KeyspaceScan {
 
     /// Notes lost values that later ones replaced, unless an index has named them already.
     private func note(_ replaced: [Lost], _ findings: inout Findings) {
-        let known = Set(findings.lost.map(\.position))
-        for change in replaced where !known.contains(change.position) {
+        var known = Set(findings.lost.map(\.position))
+        for change in replaced where known.insert(change.position).inserted {
             findings.lost.append(change)
             findings.damage.append(
                 Damage(
@@ -81,6 +81,13 @@ extension KeyspaceScan {
         func take(_ whole: RecordAssembly.Whole?, _ slice: Slice) {
             guard let whole else { return }
             found.records += 1
+            if whole.header.isDelta, case .damaged = record(at: whole.position, slice) {
+                // The next change, which would name it, may be the damaged base.
+                lost.append(
+                    Lost(
+                        key: whole.key, revision: whole.position.revision, sub: whole.position.sub,
+                        isDelete: false, isCurrent: false))
+            }
             let previous = whole.header.previous
             if let change = lostChange(
                 of: whole.key, at: previous, before: whole.position, slice)
@@ -224,13 +231,35 @@ extension KeyspaceScan {
     }
 
     private func record(at position: RecordPosition, _ slice: Slice) -> FoundRecord {
+        let found: FoundRecord = asStored(at: position, slice)
+        guard case .whole(let stored) = found else { return found }
+        return expanded(stored, slice).map { .whole($0) }
+            ?? .damaged("is a delta whose base is missing or damaged")
+    }
+
+    /// A record in full; nil for a delta whose base is neither in the file nor among the `found`.
+    func expanded(
+        _ stored: RecordAssembly.Whole, _ slice: Slice,
+        found: [RecordPosition: RecordAssembly.Whole] = [:]
+    ) -> RecordAssembly.Whole? {
+        guard stored.header.isDelta else { return stored }
+        return try? stored.record.expanded { position in
+            if let base = found[position] { return base.record }
+            guard case .whole(let base) = asStored(at: position, slice) else { return nil }
+            return base.record
+        }.whole
+    }
+
+    private func asStored(
+        at position: RecordPosition, _ slice: Slice, isDelta: Bool = false
+    ) -> FoundRecord {
         guard slice.trees["records"] != nil else { return .damaged("is gone with its table") }
         var reader = RecordAssembly()
         var chunk: UInt32 = 0
         while true {
-            let recordKey = RecordKey(position, chunk: chunk)
-            let name = unsafe withUnsafeBytes(of: recordKey) { unsafe Bytes($0) }
+            let name: Bytes = RecordKey(position, chunk: chunk, isDelta: isDelta).encode()
             guard let value = self.chunk(name, slice) else {
+                if chunk == 0, !isDelta { return asStored(at: position, slice, isDelta: true) }
                 return chunk == 0 ? .missing : .damaged("lacks chunk \(chunk)")
             }
             let step = reader.take(name, value, page: 0)

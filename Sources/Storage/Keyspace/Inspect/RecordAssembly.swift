@@ -76,6 +76,8 @@ struct RecordAssembly {
         }
         let position = recordKey.position
         var step = Step()
+        // In a file that is in use, a delta may have replaced the record since its first chunk.
+        if recordKey.isDelta, recordKey.chunk == 0, current?.position == position { current = nil }
         if current?.position != position || recordKey.chunk == 0 { step = finish() }
         guard Self.isIntact(key, value) else {
             isDamaged = true
@@ -87,7 +89,7 @@ struct RecordAssembly {
             return step
         }
         if recordKey.chunk == 0 {
-            begin(position, key, value, page, &step)
+            begin(recordKey, key, value, page, &step)
         } else if var whole = current, whole.position == position, !isDamaged {
             guard Int(recordKey.chunk) == whole.chunks.count else {
                 isDamaged = true
@@ -110,9 +112,10 @@ struct RecordAssembly {
     }
 
     private mutating func begin(
-        _ position: RecordPosition, _ key: Bytes, _ value: Bytes, _ page: UInt64,
+        _ recordKey: RecordKey, _ key: Bytes, _ value: Bytes, _ page: UInt64,
         _ step: inout Step
     ) {
+        let position: RecordPosition = recordKey.position
         guard value.count >= RecordHeader.bytes else {
             isDamaged = true
             step.problems.append(
@@ -121,7 +124,7 @@ struct RecordAssembly {
         }
         let header = unsafe value.withUnsafeBytes { unsafe $0.loadUnaligned(as: RecordHeader.self) }
         let content = min(header.contentBytes, RecordHeader.firstContentBytes)
-        guard value.count == RecordHeader.bytes + content,
+        guard value.count == RecordHeader.bytes + content, header.isDelta == recordKey.isDelta,
             header.hasCommitEnd(at: position.revision)
         else {
             isDamaged = true

@@ -4,8 +4,7 @@ import Basics
 struct SalvageOutput {
     private let file: OutputFile
     private var writer = ChunkedWriter(SnapshotFormat.kind)
-    private var content = ByteWriter()
-    private var entries = 0
+    private var content = SnapshotContent()
     private var table = SnapshotFormat.Table.records
     /// Of the first write that failed: whoever goes through a damaged file is not held up.
     private var failure: KeyspaceError?
@@ -21,24 +20,20 @@ struct SalvageOutput {
     mutating func add(_ table: SnapshotFormat.Table, _ key: Bytes, _ value: Bytes) {
         if table != self.table { flush() }
         self.table = table
-        content.write(table.rawValue)
-        content.writeCounted(key)
-        content.writeCounted(value)
-        entries += 1
-        if content.count >= ChunkedFile.chunkBytes { flush() }
+        content.add(table, key, value)
+        if content.isFull { flush() }
     }
 
     private mutating func flush() {
-        guard entries > 0 else { return }
+        guard content.entries > 0 else { return }
         if failure == nil {
             do throws(KeyspaceError) {
-                try file.write(try writer.chunk(content.bytes, entries: entries))
+                try file.write(try content.frame(&writer))
             } catch {
                 failure = error
             }
         }
-        content = ByteWriter()
-        entries = 0
+        content = SnapshotContent()
     }
 
     mutating func finish() throws(KeyspaceError) {

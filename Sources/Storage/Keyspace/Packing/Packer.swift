@@ -1,6 +1,6 @@
 import Basics
 
-/// Prepares batches of packed chunks on a thread of its own, which starts with the first one.
+/// Prepares batches of deltas and packed chunks on a thread that starts with the first one.
 final class Packer: Sendable {
     private enum Phase {
         /// With the revision at which there was nothing more to do.
@@ -15,6 +15,9 @@ final class Packer: Sendable {
         var phase: Phase = .idle(doneAt: nil)
         var scan: PackingScan
         var thread: WorkThread?
+        /// Without such a revision ahead of the scan, nothing is searched for deltas.
+        var largeUpdateAt: Int64 = 0
+        var makesDeltas: Bool = false
     }
 
     private let inner: Monitor<Inner>
@@ -29,10 +32,13 @@ final class Packer: Sendable {
         worksOnCaller = options.servesHistoryOnCaller
     }
 
+    func noteLargeUpdate(at revision: Int64) { inner.withLock { $0.largeUpdateAt = revision } }
+
     /// Gives `move` the batch that is ready, and has the next one prepared. If `move` throws, it
     /// gets the same batch next time. Returns whether there may be more to do.
     func step(
-        revision: Int64, _ move: (PackingScan.Batch) throws(KeyspaceError) -> Void
+        revision: Int64, allowsDeltas: Bool,
+        _ move: (PackingScan.Batch) throws(KeyspaceError) -> Void
     ) throws(KeyspaceError) -> Bool {
         switch inner.withLock({ $0.phase }) {
         case .stopped, .idle(doneAt: revision): return false
@@ -41,7 +47,11 @@ final class Packer: Sendable {
         case .idle: break
         }
         let bytes: Int64? = try readers.read { view throws(KeyspaceError) in try view.plainBytes() }
-        guard let bytes, bytes > plainBytesMax else {
+        let makesDeltas: Bool = inner.withLock { inner in
+            inner.makesDeltas = allowsDeltas && inner.largeUpdateAt > inner.scan.deltasDoneAt
+            return inner.makesDeltas
+        }
+        guard let bytes, makesDeltas || bytes > plainBytesMax else {
             enter(.idle(doneAt: revision))
             return false
         }
@@ -85,25 +95,30 @@ final class Packer: Sendable {
 
     private func prepare(at revision: Int64) {
         var scan: PackingScan = inner.withLock { $0.scan }
+        let makesDeltas: Bool = inner.withLock { $0.makesDeltas }
         // The pool reports damage. After any other error the next revision brings another try.
         let batch: PackingScan.Batch? = try? readers.read { view throws(KeyspaceError) in
-            try scan.next(view)
+            try scan.next(view, makesDeltas: makesDeltas)
         }
         guard let batch else { return enter(.idle(doneAt: revision)) }
         inner.withLock { $0.scan = scan }
-        enter(batch.chunks.isEmpty ? .idle(doneAt: batch.hasMore ? nil : revision) : .ready(batch))
+        let isEmpty: Bool = batch.chunks.isEmpty && batch.deltas.isEmpty
+        enter(isEmpty ? .idle(doneAt: batch.hasMore ? nil : revision) : .ready(batch))
     }
 }
 
 extension Keyspace {
     /// Carries on with packing old records; true while there may be more. The caller only moves
     /// chunks that another thread has compressed. Nothing changes that a client can read.
+    ///
+    /// - Parameter allowsDeltas: whether the file may take format 6, which 0.4 cannot open.
     @discardableResult
-    public func packStep() throws(KeyspaceError) -> Bool {
+    public func packStep(allowsDeltas: Bool = true) throws(KeyspaceError) -> Bool {
         // A copy that is being made would not get the batch.
         guard backlog.withLock({ $0 == nil }) else { return true }
         do throws(KeyspaceError) {
-            return try packer.step(revision: revision) { batch throws(KeyspaceError) in
+            return try packer.step(revision: revision, allowsDeltas: allowsDeltas) {
+                batch throws(KeyspaceError) in
                 try change(loadsPrevious: false) { applier throws(KeyspaceError) in
                     try applier.move(batch)
                 }

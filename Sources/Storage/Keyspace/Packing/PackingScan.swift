@@ -11,6 +11,7 @@ public struct PackingRules: Sendable {
     public var stepBytes: Int = 1 << 20
     /// Only changes of these keys are packed: the dictionary knows no other values.
     public var prefixes: [Bytes] = [Bytes("/registry/".utf8), Bytes("/martlet/".utf8)]
+    public var deltas: DeltaRules = DeltaRules()
 
     public init() {}
 
@@ -19,6 +20,8 @@ public struct PackingRules: Sendable {
         var rules = PackingRules()
         (rules.plainBytesMax, rules.recentRevisions) = (0, 0)
         (rules.stepBytes, rules.prefixes) = (5000, [[]])
+        (rules.deltas.plainBytesMax, rules.deltas.valueBytesMin) = (0, 1)
+        (rules.deltas.requiresSaving, rules.deltas.stepBytes) = (false, 5000)
         return rules
     }
 }
@@ -28,6 +31,7 @@ struct PackingScan: Sendable {
     struct Batch: Sendable {
         /// In the order of their keys.
         var chunks: [(key: Bytes, packed: Bytes)] = []
+        var deltas: [DeltaScan.Replacement] = []
         /// The step ended at its limit, and the next one may find more.
         var hasMore: Bool = false
     }
@@ -40,12 +44,21 @@ struct PackingScan: Sendable {
     private var last: Bytes?
     /// Whether the rules name that chunk's record.
     private var isWanted: Bool = true
+    private var deltaScan: DeltaScan
+    /// Deltas have been made up to this revision.
+    private(set) var deltasDoneAt: Int64 = 0
 
-    init(_ rules: PackingRules) { self.rules = rules }
+    init(_ rules: PackingRules) { (self.rules, deltaScan) = (rules, DeltaScan(rules)) }
 
     /// The next step's chunks. A damaged one is an error, and is not packed.
-    mutating func next(_ view: StateView) throws(KeyspaceError) -> Batch {
+    mutating func next(_ view: StateView, makesDeltas: Bool) throws(KeyspaceError) -> Batch {
         var batch = Batch()
+        if makesDeltas {
+            batch = try deltaScan.next(view)
+            // That scan does not see what is packed, so it stays ahead.
+            if batch.hasMore { return batch }
+            deltasDoneAt = view.state.revision
+        }
         guard try view.plainBytes() > rules.plainBytesMax else { return batch }
         let cursor = unsafe try view.cursor(view.tables.records)
         guard let newest = unsafe try cursor.last().flatMap({ unsafe RecordKey($0.key) }) else {
@@ -69,7 +82,7 @@ struct PackingScan: Sendable {
             passed = key
             unsafe found = try cursor.next(after: entry.key)
         }
-        if let passed { last = unsafe withUnsafeBytes(of: passed) { unsafe Bytes($0) } }
+        if let passed { last = passed.encode() }
         return batch
     }
 
@@ -110,9 +123,10 @@ extension StateView {
 }
 
 extension Applier {
-    /// Moves chunks to `packed`, except those that a compaction has removed since they were read.
+    /// Stores deltas, and moves chunks to `packed` unless they have gone since they were read.
     mutating func move(_ batch: PackingScan.Batch) throws(KeyspaceError) {
         guard let table: Database = tables.packed else { return }
+        for replacement in batch.deltas { try replace(replacement) }
         let last: Bytes = try view.lastPackedKey() ?? []
         // Appending fills the pages. A defragmented copy may have later chunks already.
         for (key, packed) in batch.chunks where isOrderedBefore(last, key) {

@@ -26,7 +26,7 @@ extension StateView {
         if unsafe chunk.count >= RecordHeader.bytes && Self.isIntact(chunk, key) {
             let header = unsafe chunk.loadUnaligned(as: RecordHeader.self)
             let content = min(header.contentBytes, RecordHeader.firstContentBytes)
-            if chunk.count == RecordHeader.bytes + content,
+            if chunk.count == RecordHeader.bytes + content, header.isDelta == key.isDelta,
                 header.hasCommitEnd(at: key.position.revision)
             {
                 return header
@@ -58,10 +58,25 @@ extension StateView {
         return failure
     }
 
+    /// Calls `body` with the first chunk of the full or the delta record at a position.
+    @inline(__always)
+    private func withFirstChunk<Value>(
+        at position: RecordPosition,
+        _ body: (UnsafeRawBufferPointer, RecordKey) throws(KeyspaceError) -> Value
+    ) throws(KeyspaceError) -> Value? {
+        let (full, delta) = (RecordKey(position), RecordKey(position, isDelta: true))
+        let found: Value? = unsafe try withChunk(full) { chunk throws(KeyspaceError) -> Value in
+            unsafe try body(chunk, full)
+        }
+        if let found { return found }
+        return unsafe try withChunk(delta) { chunk throws(KeyspaceError) -> Value in
+            unsafe try body(chunk, delta)
+        }
+    }
+
     /// How the record at a position begins; nil when there is none.
     func header(at position: RecordPosition) throws(KeyspaceError) -> RecordHeader? {
-        let recordKey = RecordKey(position)
-        return unsafe try withChunk(recordKey) { chunk throws(KeyspaceError) in
+        unsafe try withFirstChunk(at: position) { chunk, recordKey throws(KeyspaceError) in
             unsafe try header(chunk, recordKey)
         }
     }
@@ -70,9 +85,22 @@ extension StateView {
     func record(
         at position: RecordPosition, withValue: Bool = true
     ) throws(KeyspaceError) -> Record? {
-        let recordKey = RecordKey(position)
-        return unsafe try withChunk(recordKey) { chunk throws(KeyspaceError) in
+        unsafe try withFirstChunk(at: position) { chunk, recordKey throws(KeyspaceError) in
             unsafe try decode(chunk, recordKey, withValue: withValue)
+        }
+    }
+
+    /// A record and the hash of its chunks. The value of a delta record is its `RecordDelta`.
+    func asStored(
+        at position: RecordPosition
+    ) throws(KeyspaceError) -> (record: Record, hash: UInt64)? {
+        unsafe try withFirstChunk(at: position) {
+            chunk, recordKey throws(KeyspaceError) -> (record: Record, hash: UInt64) in
+            var record = unsafe try decode(chunk, recordKey, withValue: false)
+            var hash = RecordHash(position)
+            let range: Range<Int> = record.key.count..<record.header.contentBytes
+            record.value = unsafe try content(range, chunk, recordKey, &hash)
+            return (record, hash.value)
         }
     }
 
@@ -81,6 +109,7 @@ extension StateView {
         _ chunk: UnsafeRawBufferPointer, _ recordKey: RecordKey, withValue: Bool
     ) throws(KeyspaceError) -> Record {
         let header = unsafe try header(chunk, recordKey)
+        if withValue, header.isDelta { return try expandDelta(at: recordKey.position).record }
         let keyBytes = Int(header.keyBytes)
         var hash = RecordHash(recordKey.position)
         let key = unsafe try content(0..<keyBytes, chunk, recordKey, &hash)
@@ -99,11 +128,17 @@ extension StateView {
             var hash = RecordHash(entry.position)
             let value = unsafe try content(
                 Int(header.keyBytes)..<header.contentBytes, first, recordKey, &hash)
-            try check(hash, of: entry)
+            try check(hash.value, of: entry)
             return value
         }
-        guard let value else { throw Self.damaged(recordKey, "the record is missing") }
+        guard let value else { return try valueOfDelta(entry) }
         return value
+    }
+
+    private func valueOfDelta(_ entry: IndexEntry) throws(KeyspaceError) -> Bytes {
+        let (record, whole) = try expandDelta(at: entry.position)
+        try check(whole.hash, of: entry)
+        return record.value
     }
 
     /// The same in parts, which last for the visit. The last is out before it is known whether the
@@ -123,13 +158,15 @@ extension StateView {
             var hash = RecordHash(entry.position)
             unsafe try visitContent(
                 Int(header.keyBytes)..<header.contentBytes, first, recordKey, &hash, visit)
-            try check(hash, of: entry)
+            try check(hash.value, of: entry)
         }
-        guard found != nil else { throw Self.damaged(recordKey, "the record is missing") }
+        guard found == nil else { return }
+        let value: Bytes = try valueOfDelta(entry)
+        if !value.isEmpty { unsafe value.withUnsafeBytes { unsafe visit($0) } }
     }
 
-    private func check(_ hash: RecordHash, of entry: IndexEntry) throws(KeyspaceError) {
-        guard entry.recordHash == hash.value || entry.recordHash == IndexEntry.unknownHash else {
+    private func check(_ hash: UInt64, of entry: IndexEntry) throws(KeyspaceError) {
+        guard entry.recordHash == hash || entry.recordHash == IndexEntry.unknownHash else {
             throw Self.notIndexed(RecordKey(entry.position))
         }
     }
@@ -152,7 +189,7 @@ extension StateView {
         at position: RecordPosition
     ) throws(KeyspaceError) -> (record: Record, hash: UInt64)? {
         let recordKey = RecordKey(position)
-        return unsafe try withChunk(recordKey) {
+        let full: (record: Record, hash: UInt64)? = unsafe try withChunk(recordKey) {
             chunk throws(KeyspaceError) -> (record: Record, hash: UInt64) in
             let record = unsafe try decode(chunk, recordKey, withValue: false)
             var hash = RecordHash(position)
@@ -160,6 +197,13 @@ extension StateView {
             _ = unsafe try content(end..<end, chunk, recordKey, &hash)
             return (record, hash.value)
         }
+        if let full { return full }
+        // Not expanded, so that a scrub costs what the file holds.
+        guard var record: Record = try asStored(at: position)?.record else { return nil }
+        let delta = try RecordDelta(decoding: record)
+        guard try header(at: delta.base) != nil else { throw record.missingBase }
+        record.value = []
+        return (record, delta.recordHash)
     }
 
     /// Copies a part of the content from the map.
@@ -193,7 +237,7 @@ extension StateView {
         var number: UInt32 = 0
         while offset < range.upperBound {
             number += 1
-            let key = RecordKey(recordKey.position, chunk: number)
+            let key = RecordKey(recordKey.position, chunk: number, isDelta: recordKey.isDelta)
             let start = RecordHeader.checksumBytes
             let expected = min(total - offset, RecordHeader.laterContentBytes) + start
             let end: Int? = unsafe try withChunk(key) { chunk throws(KeyspaceError) in

@@ -55,6 +55,6 @@ import LMDB
 extension RecordKey {
     /// Whether this is of the same record, one chunk further.
     fileprivate func isBehind(_ other: RecordKey) -> Bool {
-        position == other.position && chunk == other.chunk &+ 1
+        position == other.position && chunk == other.chunk &+ 1 && isDelta == other.isDelta
     }
 }

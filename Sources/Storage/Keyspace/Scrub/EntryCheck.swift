@@ -39,7 +39,7 @@ struct EntryCheck {
         }
         let position = recordKey.position
         guard recordKey.chunk == 0 else {
-            let first = RecordKey(position)
+            let first = RecordKey(position, isDelta: recordKey.isDelta)
             guard unsafe try view.withChunk(first, { _ throws(KeyspaceError) in true }) != nil
             else {
                 throw StateView.damaged(first, "the chunk is missing")

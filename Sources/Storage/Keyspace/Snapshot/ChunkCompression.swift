@@ -10,10 +10,28 @@ enum ChunkCompression {
     private static let frameMagic: Bytes = [0x28, 0xb5, 0x2f, 0xfd]
 
     static func compress(_ raw: Bytes) throws(KeyspaceError) -> Bytes {
+        unsafe try frame(of: raw) { unsafe ZSTD_compress($0, $1, raw, raw.count, level) }
+    }
+
+    /// Finds repeats up to 8 MiB apart.
+    static func compressDistant(_ raw: Bytes) throws(KeyspaceError) -> Bytes {
+        guard let context = unsafe ZSTD_createCCtx() else {
+            throw KeyspaceError(.inputOutput, "zstd: out of memory")
+        }
+        defer { unsafe ZSTD_freeCCtx(context) }
+        unsafe ZSTD_CCtx_setParameter(context, ZSTD_c_compressionLevel, level)
+        unsafe ZSTD_CCtx_setParameter(context, ZSTD_c_windowLog, 23)
+        unsafe ZSTD_CCtx_setParameter(context, ZSTD_c_hashLog, 17)
+        return unsafe try frame(of: raw) { unsafe ZSTD_compress2(context, $0, $1, raw, raw.count) }
+    }
+
+    private static func frame(
+        of raw: Bytes, _ write: (UnsafeMutableRawPointer?, Int) -> Int
+    ) throws(KeyspaceError) -> Bytes {
         let bound = ZSTD_compressBound(raw.count)
         var result = 0
         let packed = unsafe Bytes(unsafeUninitializedCapacity: bound) { buffer, count in
-            result = unsafe ZSTD_compress(buffer.baseAddress, bound, raw, raw.count, level)
+            result = unsafe write(buffer.baseAddress, bound)
             count = ZSTD_isError(result) == 0 ? result : 0
         }
         guard ZSTD_isError(result) == 0 else {

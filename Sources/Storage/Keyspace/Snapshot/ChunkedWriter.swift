@@ -32,10 +32,14 @@ public struct ChunkedWriter {
     /// A chunk of so many entries.
     public mutating func chunk(_ content: Bytes, entries: Int) throws(KeyspaceError) -> Bytes {
         let packed = try ChunkCompression.compress(content)
+        return chunk(packed: packed, contentBytes: content.count, entries: entries)
+    }
+
+    mutating func chunk(packed: Bytes, contentBytes: Int, entries: Int) -> Bytes {
         var writer = ByteWriter(reserving: packed.count + ChunkedFile.chunkHeadBytes + 4)
         writer.write(ChunkedFile.dataTag)
         writer.writeLittleEndian(chunks)
-        writer.writeLittleEndian(UInt32(content.count))
+        writer.writeLittleEndian(UInt32(contentBytes))
         writer.writeLittleEndian(UInt32(packed.count))
         writer.write(packed)
         writer.writeLittleEndian(CRC32C.checksum(writer.bytes, continuing: seed))

@@ -11,7 +11,7 @@ enum SnapshotFormat {
 
     static func encode(_ header: SnapshotHeader, _ stored: StoredState) -> Bytes {
         var stored = stored
-        stored.hasPacked = false
+        (stored.hasPacked, stored.replacedBytes) = (false, 0)
         var fields = ByteWriter()
         fields.writeLittleEndian(header.clusterID)
         fields.writeLittleEndian(header.createdMilliseconds)

@@ -79,18 +79,8 @@ public final class SnapshotHistory {
 
 extension SnapshotHistory.Change {
     init(_ whole: RecordAssembly.Whole) {
-        let header = whole.header
-        var content = Bytes()
-        content.reserveCapacity(header.contentBytes)
-        for (number, chunk) in whole.chunks.enumerated() {
-            content +=
-                chunk.value[(number == 0 ? RecordHeader.bytes : RecordHeader.checksumBytes)...]
-        }
-        keyValue = KeyValue(
-            key: whole.key, value: Bytes(content[Int(header.keyBytes)...]),
-            createRevision: header.createRevision, modRevision: whole.position.revision,
-            version: header.version, lease: header.lease)
+        keyValue = whole.record.keyValue
         sub = whole.position.sub
-        isDelete = header.isDelete
+        isDelete = whole.header.isDelete
     }
 }

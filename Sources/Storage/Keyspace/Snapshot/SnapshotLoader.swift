@@ -29,12 +29,23 @@ struct SnapshotLoader {
         seal.base = 0
         // Packed on the way, or the file would first grow to several times its owner's.
         var scan = PackingScan(options.packing)
+        var (loaded, claimed): (Int, Int) = (0, 0)
         while let entries = try chunks.next() {
-            try room?.take(forKeyspace: entries.reduce(0) { $0 + $1.key.count + $1.value.count })
+            loaded += entries.reduce(0) { $0 + $1.key.count + $1.value.count }
+            try room?.take(forKeyspace: max(0, loaded - claimed))
+            claimed = max(claimed, loaded)
             try change(environment, tables, stored, seal) { applier throws(KeyspaceError) in
                 for entry in entries { try loader.add(entry, applier) }
-                try applier.move(try scan.next(applier.view))
-                stored.hasPacked = applier.stored.hasPacked
+                var batch: PackingScan.Batch
+                repeat {
+                    batch = try scan.next(applier.view, makesDeltas: true)
+                    try applier.move(batch)
+                    // The pages that deltas free are used again.
+                    for header in batch.deltas.map(\.delta.header) {
+                        loaded -= Int(header.valueBytes) - Int(header.deltaBytes)
+                    }
+                } while batch.hasMore
+                stored = applier.stored
             }
         }
         // A repair does not know the hash.
@@ -94,6 +105,7 @@ struct SnapshotLoader {
         guard let recordKey else {
             throw KeyspaceError(.badSnapshot, "a record key has the wrong length")
         }
+        guard !recordKey.isDelta else { throw KeyspaceError(.badSnapshot, "a record is a delta") }
         if recordKey.chunk == 0 {
             guard open == nil else { throw KeyspaceError(.badSnapshot, "a record lacks a chunk") }
             let view = applier.view

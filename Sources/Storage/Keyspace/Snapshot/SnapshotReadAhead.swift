@@ -10,6 +10,8 @@ final class SnapshotReadAhead: Sendable {
     }
 
     private static let chunksMax = 8
+    /// A longer chunk waits until no other one does.
+    private static let usualBytesMax: Int = 2 * ChunkedFile.chunkBytes
     /// A smaller file is read before a thread has begun.
     private static let fileBytesMin: UInt64 = 64 << 10
 
@@ -39,9 +41,10 @@ final class SnapshotReadAhead: Sendable {
 
     /// Waits for room; false once nobody takes chunks any more.
     private static func add(_ entries: [SnapshotReader.Entry], _ state: Monitor<State>) -> Bool {
+        let isLong: Bool = entries.reduce(0) { $0 + $1.value.count } > usualBytesMax
         let isOpen = state.wait { state -> Bool? in
             if state.isClosed { return false }
-            guard state.chunks.count < chunksMax else { return nil }
+            guard state.chunks.count < (isLong ? 1 : chunksMax) else { return nil }
             state.chunks.append(entries)
             return true
         }

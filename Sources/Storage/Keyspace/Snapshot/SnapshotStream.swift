@@ -12,10 +12,9 @@ public final class SnapshotStream: @unchecked Sendable {
 
     public let header: SnapshotHeader
 
-    /// Entries of one table, of about 256 KiB at most.
+    /// Entries of one table.
     private struct Part {
-        var content: Bytes
-        var entries: Int
+        var content: SnapshotContent
         /// The key of the last entry; nil at the table's end.
         var last: Bytes?
 
@@ -26,19 +25,14 @@ public final class SnapshotStream: @unchecked Sendable {
 
     /// A part that is being filled.
     private struct PartWriter {
-        private var writer: ByteWriter = ByteWriter(reserving: ChunkedFile.chunkBytes + 4096)
-        private var entries: Int = 0
+        private var content: SnapshotContent = SnapshotContent()
 
-        var lastPart: Part { Part(content: writer.bytes, entries: entries) }
+        var lastPart: Part { Part(content: content) }
 
         /// Returns the part once it is full.
         mutating func add(_ table: SnapshotFormat.Table, _ key: Bytes, _ value: Bytes) -> Part? {
-            writer.write(table.rawValue)
-            writer.writeCounted(key)
-            writer.writeCounted(value)
-            entries += 1
-            guard writer.count >= ChunkedFile.chunkBytes else { return nil }
-            return Part(content: writer.bytes, entries: entries, last: key)
+            content.add(table, key, value)
+            return content.isFull ? Part(content: content, last: key) : nil
         }
     }
 
@@ -107,7 +101,7 @@ public final class SnapshotStream: @unchecked Sendable {
         if isFirst { pool?.streamEnded(number) }
     }
 
-    /// The next frame, of about 256 KiB at most; nil after the last. An entry that fails its
+    /// The next frame, of about 8 MiB at most; nil after the last. An entry that fails its
     /// checksum ends the stream with an error: damage does not spread.
     public func next() throws(KeyspaceError) -> Bytes? {
         use.begin()
@@ -145,9 +139,7 @@ public final class SnapshotStream: @unchecked Sendable {
                 return writer.trailer()
             case .done: return nil
             }
-            if !part.content.isEmpty {
-                return try writer.chunk(part.content, entries: part.entries)
-            }
+            if part.content.entries > 0 { return try part.content.frame(&writer) }
         }
     }
 
@@ -167,14 +159,24 @@ public final class SnapshotStream: @unchecked Sendable {
         // The first chunk may have been packed since the snapshot began.
         view.stored.hasPacked = !Mutant.isOn(.snapshotOmitsPacked)
         var cursor = unsafe try RecordCursor(view, from: after)
+        var writer = PartWriter()
+        func addExpanded(_ position: RecordPosition, from: Int) throws(KeyspaceError) -> Part? {
+            for (key, chunk) in try view.expandDelta(at: position).whole.chunks.dropFirst(from) {
+                if let part = writer.add(.records, key, chunk) { return part }
+            }
+            return nil
+        }
         if let after {
-            // It was the last of the part before.
+            // It was the last of the part before. A delta of its record sorts behind it.
             let found = unsafe try cursor.next().flatMap { unsafe RecordKey($0.key) }
-            guard found?.position == after.position, found?.chunk == after.chunk else {
-                throw StateView.damaged(after, "the entry is gone")
+            guard let found, found.position == after.position,
+                found.chunk == (found.isDelta ? 0 : after.chunk)
+            else { throw StateView.damaged(after, "the entry is gone") }
+            if found.isDelta, let part = try addExpanded(after.position, from: Int(after.chunk) + 1)
+            {
+                return part
             }
         }
-        var writer = PartWriter()
         while let found = unsafe try cursor.next() {
             guard let key = unsafe RecordKey(found.key) else {
                 throw unsafe KeyspaceError(damaged: .records, found.key, "not a record's key")
@@ -184,7 +186,11 @@ public final class SnapshotStream: @unchecked Sendable {
                 guard unsafe StateView.isIntact(chunk, key) else { throw StateView.damaged(key) }
                 return unsafe Bytes(chunk)
             }
-            if let part = unsafe writer.add(.records, Bytes(found.key), value) { return part }
+            if !key.isDelta {
+                if let part = unsafe writer.add(.records, Bytes(found.key), value) { return part }
+            } else if key.chunk == 0, let part = try addExpanded(key.position, from: 0) {
+                return part
+            }
         }
         return writer.lastPart
     }

@@ -22,14 +22,18 @@ struct RecordHeader: BitwiseCopyable {
     var lease: Int64
     var previousRevision: Int64
     var previousSub: UInt32
-    var reserved: UInt32 = 0
+    /// The length of the `RecordDelta` that stands in the value's place; 0 in a full record.
+    var deltaBytes: UInt32 = 0
 
+    var isDelta: Bool { deltaBytes != 0 }
     var isDelete: Bool { flags & Self.deleteFlag != 0 }
     /// The put that this change replaced or deleted; `none` for the put that made the key.
     var previous: RecordPosition {
         RecordPosition(revision: previousRevision, sub: previousSub)
     }
-    var contentBytes: Int { Int(keyBytes) + Int(valueBytes) }
+    var contentBytes: Int { Int(keyBytes) + Int(isDelta ? deltaBytes : valueBytes) }
+    /// Header, key and value of the full record.
+    var fullBytes: UInt64 { UInt64(Self.bytes) + UInt64(keyBytes) + UInt64(valueBytes) }
 
     /// Versions of a key from one entry of `history` to the next.
     static let versionsPerEntry: Int64 = 8

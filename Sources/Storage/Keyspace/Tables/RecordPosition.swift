@@ -1,3 +1,5 @@
+import Basics
+
 /// Where a change stands in history: revision, and number within the revision.
 struct RecordPosition: Sendable, Hashable, Comparable {
     var revision: Int64
@@ -26,11 +28,13 @@ struct RecordKey: BitwiseCopyable {
     private let chunkBigEndian: UInt32
 
     static let bytes = 16
+    /// Set in the chunk numbers of a delta record, so that a table key only ever has one value.
+    private static var deltaBit: UInt32 { 1 << 31 }
 
-    init(_ position: RecordPosition, chunk: UInt32 = 0) {
+    init(_ position: RecordPosition, chunk: UInt32 = 0, isDelta: Bool = false) {
         revisionBigEndian = position.revision.bigEndian
         subBigEndian = position.sub.bigEndian
-        chunkBigEndian = chunk.bigEndian
+        chunkBigEndian = (isDelta ? chunk | Self.deltaBit : chunk).bigEndian
     }
 
     init?(_ raw: UnsafeRawBufferPointer) {
@@ -42,5 +46,8 @@ struct RecordKey: BitwiseCopyable {
         RecordPosition(
             revision: Int64(bigEndian: revisionBigEndian), sub: UInt32(bigEndian: subBigEndian))
     }
-    var chunk: UInt32 { UInt32(bigEndian: chunkBigEndian) }
+    var chunk: UInt32 { UInt32(bigEndian: chunkBigEndian) & ~Self.deltaBit }
+    var isDelta: Bool { UInt32(bigEndian: chunkBigEndian) & Self.deltaBit != 0 }
+
+    func encode() -> Bytes { unsafe withUnsafeBytes(of: self) { unsafe Bytes($0) } }
 }

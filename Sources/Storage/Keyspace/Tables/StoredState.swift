@@ -7,7 +7,9 @@ struct StoredState: Sendable, Hashable {
     static let key: Bytes = Bytes(name.utf8)
     private static let rawName: StaticString = "state"
     static let bytes = 84
-    static let formatVersion: UInt32 = 5
+    static let formatVersion: UInt32 = 6
+    /// Written while there is no delta record.
+    private static let packedFormatVersion: UInt32 = 5
     /// Written until a chunk is packed, and in snapshots, so that older releases read those.
     private static let plainFormatVersion: UInt32 = 4
     /// What was written before stays readable: history had an entry of every change before format
@@ -28,6 +30,10 @@ struct StoredState: Sendable, Hashable {
     var changesHash: UInt64 = 0
     /// Whether chunks may be in `packed`. Replicas differ in this.
     var hasPacked: Bool = false
+    /// The sum of `RecordHeader.fullBytes` over all delta records. Replicas differ in this.
+    var replacedBytes: UInt64 = 0
+
+    var hasDeltas: Bool { replacedBytes > 0 }
 
     /// What replicas compare at equal applied indexes; all of it is the same on all of them.
     var hash: UInt64 {
@@ -57,9 +63,10 @@ struct StoredState: Sendable, Hashable {
     var isCompacting: Bool { compactDone < state.compactRevision }
 
     func encode() -> Bytes {
-        var writer = ByteWriter(reserving: Self.bytes)
+        var writer = ByteWriter(reserving: Self.bytes + 8)
         writer.writeLittleEndian(UInt32(0))
-        writer.writeLittleEndian(hasPacked ? Self.formatVersion : Self.plainFormatVersion)
+        let older: UInt32 = hasPacked ? Self.packedFormatVersion : Self.plainFormatVersion
+        writer.writeLittleEndian(hasDeltas ? Self.formatVersion : older)
         writer.writeLittleEndian(state.appliedIndex)
         writer.writeLittleEndian(state.appliedTerm)
         writer.writeLittleEndian(UInt64(bitPattern: state.revision))
@@ -70,6 +77,7 @@ struct StoredState: Sendable, Hashable {
         writer.writeLittleEndian(compactScan.sub)
         writer.writeLittleEndian(contentHash)
         writer.writeLittleEndian(changesHash)
+        if hasDeltas { writer.writeLittleEndian(replacedBytes) }
         writer.patchLittleEndian(CRC32C.checksum(writer.bytes[4...]), at: 0)
         return writer.bytes
     }
@@ -94,7 +102,8 @@ struct StoredState: Sendable, Hashable {
                 "keyspace format \(version); this program knows \(Self.formatsKnown.lowerBound)"
                     + " to \(Self.formatVersion)")
         }
-        guard raw.count == Self.bytes else {
+        let countsDeltas: Bool = version > Self.packedFormatVersion
+        guard raw.count == Self.bytes + (countsDeltas ? 8 : 0) else {
             throw KeyspaceError(.corrupt, "table meta, key state: \(raw.count) bytes")
         }
         func word(_ offset: Int) -> UInt64 {
@@ -110,6 +119,7 @@ struct StoredState: Sendable, Hashable {
         compactScan.sub = unsafe raw.loadUnaligned(fromByteOffset: 64, as: UInt32.self)
         contentHash = word(68)
         changesHash = word(76)
+        if countsDeltas { replacedBytes = word(84) }
         hasPacked = version > Self.plainFormatVersion
         guard
             min(state.revision, state.compactRevision, compactEnd, compactDone)

@@ -85,7 +85,7 @@ extension WatchHub {
             end = record.commitEnd
             guard watch.wants(record.header.isDelete ? .delete : .put, record.key) else { continue }
             if !record.header.isDelete {
-                let key = RecordKey(record.position)
+                let key = RecordKey(record.position, isDelta: record.header.isDelta)
                 record = unsafe try step.firstChunk.withPlain { chunk throws(KeyspaceError) in
                     unsafe try view.decode(chunk, key, withValue: true)
                 }

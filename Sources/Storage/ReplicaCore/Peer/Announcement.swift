@@ -12,6 +12,8 @@ struct Announcement: OptionSet, Sendable, Hashable {
     static let canLead: Announcement = Announcement(rawValue: 1 << 2)
     static let wantsToDefragment: Announcement = Announcement(rawValue: 1 << 3)
     static let isDefragmenting: Announcement = Announcement(rawValue: 1 << 4)
+    /// It can open a keyspace file with delta records.
+    static let readsDeltas: Announcement = Announcement(rawValue: 1 << 5)
 
     private static let answerNumber: UInt64 = 1
 
