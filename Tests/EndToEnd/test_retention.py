@@ -1,10 +1,12 @@
 """A cluster compacts its history by itself."""
 
+import base64
 import os
 import pathlib
 import shutil
 import unittest
 
+from api_client import Client
 from cluster import MARTLET, Cluster, run, wait_for
 
 
@@ -62,6 +64,42 @@ class RetentionTests(unittest.TestCase):
         wait_for("compaction", lambda: "compacted" in cluster.etcdctl(
             "get", "key", "--rev=2", check=False).err)
         self.assertIn("space is low", cluster.logs())
+
+    @unittest.skipUnless(os.getuid() == 0, "mounts need root")
+    def test_a_busy_object_leaves_other_namespaces_their_history(self):
+        """In full, its versions would not fit on the disk."""
+        cluster = Cluster(replicas=1, nodes=0)
+        os.mkdir(cluster.directory)
+        self.addCleanup(cluster.close)
+        run(["mount", "-t", "tmpfs", "-o", "size=160m,mode=700", "tmpfs", cluster.directory])
+        self.addCleanup(run, ["umount", "--lazy", cluster.directory])
+        self.addCleanup(cluster.stop)
+        cluster.up()
+        client = Client(cluster, admin=True)
+        contents = {"quiet": "small", "busy": base64.b64encode(os.urandom(166_500)).decode()}
+        revisions = {}
+        for namespace, patches in (("quiet", 1), ("busy", 800)):
+            path = f"/api/v1/namespaces/{namespace}/configmaps"
+            client.create("/api/v1/namespaces", {"metadata": {"name": namespace}})
+            made = client.create(path, {
+                "metadata": {"name": "item"}, "data": {"content": contents[namespace]}})
+            revisions[namespace] = made["metadata"]["resourceVersion"]
+            for number in range(patches):
+                status, answer = client.ask(
+                    "PATCH", path + "/item", {"data": {"a": str(number)}},
+                    {"Content-Type": "application/merge-patch+json"})
+                self.assertEqual(status, 200, answer)
+        # The history also outlasts a rebuild, and retention looks at the disk when it starts.
+        cluster.stop()
+        run([MARTLET, "dump", cluster.directory + "/replica-1", "verify"], timeout=180)
+        shutil.rmtree(cluster.directory + "/replica-1/keyspace")
+        cluster.up()
+        for namespace, revision in revisions.items():
+            run([MARTLET, "undo", "configmap/item", "--to-revision", revision, "--yes",
+                 "-n", namespace, "--kubeconfig", cluster.directory + "/kubeconfig"])
+            self.assertEqual(cluster.get_json("configmap/item", "-n", namespace)["data"],
+                             {"content": contents[namespace]})
+        self.assertNotIn("space is low", cluster.logs())
 
     def test_bad_flags(self):
         for flags, message in [
