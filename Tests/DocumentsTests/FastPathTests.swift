@@ -64,6 +64,17 @@ func `Wide objects are parsed whole`(width: Int) throws {
             let after = String(repeating: "b", count: generator.below(2) * generator.below(12))
             return before + String(Unicode.Scalar(UInt8(number % 256))) + after
         }
+    for place in Array(0..<9) + Array(2990...3003) {
+        for middle in ["a", "\"", "\n", "<", "é"] {
+            let text =
+                String(repeating: "a", count: place) + middle
+                + String(repeating: "b", count: 3003 - place)
+            var escaped = Bytes()
+            JSON.writeEscaped(text, to: &escaped)
+            #expect(JSON.string(text).bytes() == escaped)
+            #expect((try? JSON.parse(escaped)) == .string(text))
+        }
+    }
     var plain = Bytes()
     for text in texts {
         plain += (plain.isEmpty ? "[" : ",").utf8

@@ -70,6 +70,12 @@ class Allocations(unittest.TestCase):
         count = self.allocations(lambda: self.ask(path))
         self.assertTrue(0 < count <= (44 if is_quick() else 30), count)
 
+    def test_a_timeout_or_a_subresource_adds_little_to_a_get(self):
+        path = f"{PODS}/{self.create()['metadata']['name']}"
+        plain = self.allocations(lambda: self.ask(path))
+        self.assertLess(self.allocations(lambda: self.ask(path + "/status")), plain * 1.1)
+        self.assertLess(self.allocations(lambda: self.ask(path + "?timeout=10s")), plain * 1.5)
+
     def test_a_create(self):
         count = self.allocations(self.create)
         self.assertTrue(0 < count <= (730 if is_quick() else 290), count)

@@ -50,6 +50,8 @@ public final class APIServer: Sendable {
         public var log: Logger = .silent
 
         package var disabledAdmission: Set<AdmissionSwitch> = []
+        /// If false, no plan has a caller, so each request is checked anew. Tests compare the two.
+        package var plansAccess: Bool = true
 
         public init() {}
     }
@@ -91,7 +93,9 @@ public final class APIServer: Sendable {
         tunnels = AgentTunnels(
             options.tunnels, cache: cache, kubeletCredentials: options.kubeletCredentials)
         let resolver = BackendResolver(cache: cache, tunnels: tunnels)
-        backends = BackendClient(group: BackendResolver.nearestGroup) { try await resolver.dial($0) }
+        backends = BackendClient(group: BackendResolver.nearestGroup) {
+            try await resolver.dial($0)
+        }
         usage = UsageService(cache: cache, tunnels: tunnels)
         guard let allocator = ServiceAllocator(cidr: options.serviceRange) else {
             preconditionFailure("service range \(options.serviceRange) is not valid")

@@ -58,6 +58,7 @@ extension Exchange {
         guard target.readsObject else { return .wait }
         var range = RangeRequest(.key(target.kind.key(namespace: info.namespace, name: info.name)))
         range.isSerializable = try query["resourceVersion"].map(parsedResourceVersion) == 0
+        assertOwner(isOnLoop)
         LoopExecutor.run(on: stream) {
             server.service.store.range(range) { [self] result in
                 do throws(APIError) {

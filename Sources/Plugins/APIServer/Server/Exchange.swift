@@ -73,10 +73,12 @@ final class Exchange: HTTPRequestReceiver, @unchecked Sendable {
     }
 
     var user: UserInfo { authenticated ?? plan.caller?.user ?? .anonymous }
+    var isOnLoop: Bool { stream.workQueue == nil || stream.eventLoop.inEventLoop }
     var action: AccessRequest { info.action(query, plan.target?.kind) }
 
     /// Call it once, on the event loop.
     func start() {
+        assertOwner(isOnLoop)
         server.metrics.requestStarted()
         if run() { startTask() }
         deadline?.enforce(on: stream) { self.cancel(isClientGone: false) }

@@ -68,7 +68,9 @@ final class RequestPlan: Sendable {
         isImpersonating = head.headers.impersonatedUser != nil
         isOwnResource = info.target == .resource && info.group != UsageKinds.group
         target = info.kind.map { ResourceTarget($0, info, head, query) }
-        caller = isImpersonating ? nil : Caller(head, info.action(query, target?.kind), server)
+        caller =
+            isImpersonating || !server.options.plansAccess
+            ? nil : Caller(head, info.action(query, target?.kind), server)
         guard let target, let caller, caller.permission != nil, !isStream else {
             (headers, durations) = (nil, nil)
             return
