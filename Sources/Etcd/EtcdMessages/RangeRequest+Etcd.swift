@@ -19,6 +19,7 @@ extension RangeRequest: ProtobufEncodable, ProtobufDecodable {
         writer.write(11, maxModRevision)
         writer.write(12, minCreateRevision)
         writer.write(13, maxCreateRevision)
+        writer.write(7001, Int64(bytesMax))
     }
 
     public init(from reader: inout ProtobufReader) throws(DecodingFailure) {
@@ -40,6 +41,7 @@ extension RangeRequest: ProtobufEncodable, ProtobufDecodable {
             case 11: maxModRevision = try reader.signed()
             case 12: minCreateRevision = try reader.signed()
             case 13: maxCreateRevision = try reader.signed()
+            case 7001: bytesMax = Int(clamping: try reader.signed())
             default: try reader.skip()
             }
         }

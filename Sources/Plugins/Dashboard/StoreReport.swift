@@ -68,15 +68,14 @@ public struct StoreReport: Sendable {
     func sizes() async throws -> JSON {
         var items: [JSON] = []
         for kind in Kinds.all {
-            var request = RangeRequest(kind.prefix(), limit: 10_000)
-            (request.isSerializable, request.keysOnly) = (true, true)
+            var request = RangeRequest(kind.prefix())
+            request.isSerializable = true
+            var pages = RangePages(request, isPinned: false)
             var (count, bytes): (Int, Int) = (0, 0)
-            while true {
-                let page: RangeResponse = try await store.range(request)
+            while let page: RangeResponse = try await pages.next(from: store) {
+                try Task.checkCancellation()
                 count += page.keyValues.count
-                bytes += try await size(of: page.keyValues.map(\.key))
-                guard page.more, let last: KeyValue = page.keyValues.last else { break }
-                request.range.start = last.key + [0]
+                bytes += page.keyValues.reduce(0) { $0 + $1.key.count + $1.value.count }
             }
             guard count > 0 else { continue }
             items.append([
@@ -85,23 +84,6 @@ public struct StoreReport: Sendable {
             ])
         }
         return ["items": .array(items)]
-    }
-
-    /// Of neighbouring keys with their values, each of which may be over a megabyte.
-    private func size(of keys: [Bytes]) async throws -> Int {
-        let step: Int = 32
-        var bytes: Int = 0
-        for start in stride(from: 0, to: keys.count, by: step) {
-            try Task.checkCancellation()
-            let end: Bytes = keys[min(start + step, keys.count) - 1] + [0]
-            var request = RangeRequest(
-                KeyRange(start: keys[start], end: .before(end)), limit: Int64(step))
-            request.isSerializable = true
-            for item in try await store.range(request).keyValues {
-                bytes += item.key.count + item.value.count
-            }
-        }
-        return bytes
     }
 
     private func snapshots(in folder: String, clusterID: UInt64) -> JSON {

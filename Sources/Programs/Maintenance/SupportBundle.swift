@@ -50,9 +50,10 @@ package struct SupportBundle {
             "revision \(status.revision), term \(status.term), \(status.fileBytesInUse) bytes,"
                 + " alarms \(status.alarms)\n" + members.joined())
         for (kind, name) in [(ResourceKind.node, "nodes.jsonl"), (.pod, "pods.jsonl")] {
-            var request = RangeRequest(kind.prefix(), limit: 500)
-            request.isSerializable = true
-            while true {
+            var whole = RangeRequest(kind.prefix())
+            whole.isSerializable = true
+            var pages = RangePages(whole, isPinned: false)
+            while let request: RangeRequest = pages.request {
                 let page: RangeResponse = try await range(request)
                 for found in page.keyValues {
                     guard let json = try? StoredValue(found.value).decode() else { continue }
@@ -61,8 +62,7 @@ package struct SupportBundle {
                     line["status"] = json["status"].map { Self.redacted($0, hiding: ["message"]) }
                     files[name, default: []] += line.bytes() + [0x0a]
                 }
-                guard page.more, let last = page.keyValues.last else { break }
-                request.range.start = last.key + [0]
+                pages.advance(past: page)
             }
         }
     }

@@ -20,6 +20,9 @@ public struct RangeRequest: Sendable, Hashable {
     public var maxModRevision: Int64 = 0
     public var minCreateRevision: Int64 = 0
     public var maxCreateRevision: Int64 = 0
+    /// With a `limit` and in key order, the response also ends after the key with which it reaches
+    /// about this many bytes; 0 for no bound. etcd does not know it: see `RangePages`.
+    package var bytesMax: Int = 0
 
     public init(_ range: KeyRange, limit: Int64 = 0, revision: Int64 = 0) {
         self.range = range

@@ -51,9 +51,11 @@ public final class EncryptingStore: Store {
 
     /// Encrypts with the first key every Secret that is in plain text or under another key.
     public func encryptExisting() async throws(StoreError) -> (rewritten: Int, unreadable: Int) {
-        var request = RangeRequest(.prefix(prefix), limit: 16)
+        var pages = RangePages(RangeRequest(.prefix(prefix)), isPinned: false)
         var counts = (rewritten: 0, unreadable: 0)
-        while true {
+        while var request: RangeRequest = pages.request {
+            // A page is one commit, which starts again if any of its Secrets has changed.
+            request.limit = min(request.limit, 16)
             let page: RangeResponse = try await store.range(request)
             var batch = CommitRequest(mutations: [])
             var unreadable = 0
@@ -73,9 +75,9 @@ public final class EncryptingStore: Store {
             }
             if !batch.mutations.isEmpty, case .guardFailed = try await commit(batch) { continue }
             counts = (counts.rewritten + batch.mutations.count, counts.unreadable + unreadable)
-            guard page.more, let last = page.keyValues.last else { return counts }
-            request.range.start = last.key + [0]
+            pages.advance(past: page)
         }
+        return counts
     }
 
     private func opened(_ keyValue: KeyValue) -> KeyValue {

@@ -10,20 +10,33 @@ final class CommitQueue: Sendable {
     private struct Job {
         let commit: GatedCommit
         let kinds: [ResourceKind]
+        let bytes: Int
         let deadline: MonotonicTime
         let done: GatedStore.Completion<CommitResponse>
+    }
+
+    private struct Load {
+        var count: Int = 0
+        var bytes: Int = 0
+
+        mutating func add(_ job: Job, times sign: Int) {
+            count += sign
+            bytes += sign * job.bytes
+        }
+
+        func isBelow(_ limit: Load) -> Bool { count < limit.count && bytes < limit.bytes }
     }
 
     private struct State {
         var waiting: ArraySlice<Job> = []
         var workers: Int = 0
         /// Commits that are not answered yet.
-        var open: Int = 0
-        var openByClient: [GateClient: Int] = [:]
+        var open: Load = Load()
+        var openByClient: [GateClient: Load] = [:]
     }
 
-    private static let openMax: Int = 20_000
-    private static let openPerClientMax: Int = 512
+    private static let openMax: Load = Load(count: 20_000, bytes: 256 << 20)
+    private static let openPerClientMax: Load = Load(count: 512, bytes: 16 << 20)
     /// A client has given up by then.
     private static let waitMillisecondsMax: UInt64 = 10_000
     private static let groupKeysMax: Int = 128
@@ -44,15 +57,20 @@ final class CommitQueue: Sendable {
         _ commit: GatedCommit, _ kinds: [ResourceKind],
         _ done: @escaping GatedStore.Completion<CommitResponse>
     ) {
+        var bytes: Int = 0
+        for case .put(_, let value, _) in commit.request.mutations { bytes += value.count }
         let job = Job(
-            commit: commit, kinds: kinds,
+            commit: commit, kinds: kinds, bytes: bytes,
             deadline: .now().advanced(milliseconds: Self.waitMillisecondsMax), done: done)
         let isGrouped: Bool = GroupCommit.accepts(commit, kinds)
         let needsWorker: Bool? = state.withLock { state in
-            let own: Int = state.openByClient[commit.client] ?? 0
-            guard state.open < Self.openMax, own < Self.openPerClientMax else { return nil }
-            state.open += 1
-            state.openByClient[commit.client] = own + 1
+            var own: Load = state.openByClient[commit.client] ?? Load()
+            guard state.open.isBelow(Self.openMax), own.isBelow(Self.openPerClientMax) else {
+                return nil
+            }
+            state.open.add(job, times: 1)
+            own.add(job, times: 1)
+            state.openByClient[commit.client] = own
             guard isGrouped else { return false }
             state.waiting.append(job)
             guard state.workers < workersMax else { return false }
@@ -91,9 +109,7 @@ final class CommitQueue: Sendable {
             {
                 jobs.append(state.waiting.removeFirst())
                 keys += job.kinds.count
-                for case .put(_, let value, _) in job.commit.request.mutations {
-                    bytes += value.count
-                }
+                bytes += job.bytes
             }
             // A slice keeps what was removed from it.
             if state.waiting.startIndex > state.waiting.count {
@@ -117,9 +133,10 @@ final class CommitQueue: Sendable {
 
     private func finish(_ job: Job, _ result: Result<CommitResponse, StoreError>) {
         state.withLock { state in
-            let left: Int = state.openByClient[job.commit.client, default: 1] - 1
-            state.openByClient[job.commit.client] = left > 0 ? left : nil
-            state.open -= 1
+            var left: Load = state.openByClient[job.commit.client] ?? Load()
+            left.add(job, times: -1)
+            state.openByClient[job.commit.client] = left.count > 0 ? left : nil
+            state.open.add(job, times: -1)
         }
         job.done(result)
     }

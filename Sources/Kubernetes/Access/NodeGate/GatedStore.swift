@@ -55,7 +55,7 @@ public final class GatedStore: Store {
         guard let client else { throw .permissionDenied }
         let boundPods = ObjectSelector(.pod, node: client.host)
         var whole: RangeRequest = request
-        whole.limit = 0
+        (whole.limit, whole.bytesMax) = (0, 0)
         whole.keysOnly = false
         whole.countOnly = false
         switch client.visibility(of: request.range) {
@@ -84,19 +84,35 @@ public final class GatedStore: Store {
             }
             return Self.answer(request, with: response.keyValues, at: response.revision)
         case .ofNode(let kind):
-            let response: RangeResponse = try await store.range(whole)
-            let own: [KeyValue] = response.keyValues.filter {
+            return try await filter(whole, for: request) {
                 (try? Object.decode($0, as: kind))?.spec["nodeName"]?.stringValue == client.host
             }
-            return Self.answer(request, with: own, at: response.revision)
         case .boundPods where whole == RangeRequest(ResourceKind.pod.prefix()):
             let list: CachedList = try await cache.list(boundPods, .current)
             return Self.answer(request, with: list.objects.map(\.keyValue), at: list.revision)
         case .boundPods:
-            let response: RangeResponse = try await store.range(whole)
-            let own = response.keyValues.filter { boundPods.matches(CachedObject($0, kind: .pod)) }
-            return Self.answer(request, with: own, at: response.revision)
+            return try await filter(whole, for: request) {
+                boundPods.matches(CachedObject($0, kind: .pod))
+            }
         }
+    }
+
+    /// Answers `request` with the visible part of `whole`, of which it holds one page at a time.
+    private func filter(
+        _ whole: RangeRequest, for request: RangeRequest, _ isVisible: (KeyValue) -> Bool
+    ) async throws(StoreError) -> RangeResponse {
+        // No host asks for another order, for which all hosts' objects would have to be held.
+        guard whole.sortTarget == .key, whole.sortOrder != .descending else {
+            throw .permissionDenied
+        }
+        var pages = RangePages(whole)
+        var visible: [KeyValue] = []
+        var revision: Int64 = 0
+        while let page: RangeResponse = try await pages.next(from: store) {
+            if revision == 0 { revision = page.revision }
+            visible += page.keyValues.filter(isVisible)
+        }
+        return Self.answer(request, with: visible, at: revision)
     }
 
     /// Counts and limits refer to the visible keys only.

@@ -53,19 +53,13 @@ extension HistoryRequest {
     )
         async throws(APIError)
     {
-        var request = RangeRequest(keys, limit: 500, revision: revision)
-        request.isSerializable = past.isLocal
         var bytes: Int = 0
-        while true {
-            let page: RangeResponse
-            do { page = try await store.range(request) } catch { throw APIError(error) }
-            bytes += page.keyValues.reduce(0) { $0 + $1.value.count }
+        try await past.scan(RangeRequest(keys, revision: revision)) { stored throws(APIError) in
+            bytes += stored.value.count
             guard bytes <= Self.copyBytesMax else {
                 throw .tooLarge("the cluster's objects take over \(Self.copyBytesMax >> 20) MiB")
             }
-            page.keyValues.forEach(visit)
-            guard page.more, let last: KeyValue = page.keyValues.last else { return }
-            request.range.start = last.key + [0]
+            visit(stored)
         }
     }
 

@@ -12,6 +12,7 @@ import Store
 struct Past: Sendable {
     /// The reason of the error for a value that cannot be decoded. Its message names the key.
     static let unreadable: String = "StorageReadError"
+    private static let largeEntryBytesMax: Int = 4 << 20
 
     let store: any Store
     private(set) var oldest: Int64 = 1
@@ -19,7 +20,7 @@ struct Past: Sendable {
     /// Whether revisions before `oldest` are retained but hidden.
     private(set) var isNarrowed: Bool = false
     /// By revision. Each object of a large commit asks for its entry, which is as large.
-    private let largeEntries: Locked<[Int64: JournalEntry]> = Locked([:])
+    private let largeEntries: Locked<(all: [Int64: JournalEntry], bytes: Int)> = Locked(([:], 0))
 
     init(_ store: any Store) async throws(APIError) {
         self.store = store
@@ -82,17 +83,24 @@ struct Past: Sendable {
         }
     }
 
-    func values(
-        _ keys: KeyRange, at revision: Int64, keysOnly: Bool = false
-    ) async throws(APIError) -> [KeyValue] {
-        var request = RangeRequest(keys, limit: keysOnly ? 10_000 : 500, revision: revision)
-        request.keysOnly = keysOnly
+    /// The keys in a range with their revisions, and without their values.
+    private func keys(in keys: KeyRange, at revision: Int64) async throws(APIError) -> [KeyValue] {
+        var request = RangeRequest(keys, revision: revision)
+        request.keysOnly = true
         var found: [KeyValue] = []
-        while true {
-            let response: RangeResponse = try await range(request)
-            found += response.keyValues
-            guard response.more, let last: KeyValue = found.last else { return found }
-            request.range.start = last.key + [0]
+        try await scan(request) { found.append($0) }
+        return found
+    }
+
+    /// Visits a range in key order, and holds one page of it at a time.
+    func scan(_ whole: RangeRequest, _ visit: (KeyValue) throws(APIError) -> Void)
+        async throws(APIError)
+    {
+        var pages = RangePages(whole)
+        while let request: RangeRequest = pages.request {
+            let page: RangeResponse = try await range(request)
+            for value in page.keyValues { try visit(value) }
+            pages.advance(past: page)
         }
     }
 
@@ -103,21 +111,17 @@ struct Past: Sendable {
         where isWanted: (Object) -> Bool = { _ in true },
         maySkip: (KeyValue) -> Bool = { _ in false }
     ) async throws(APIError) -> [Object] {
-        var request = RangeRequest(kind.prefix(namespace: namespace), limit: 500, revision: newest)
+        let request = RangeRequest(kind.prefix(namespace: namespace), revision: newest)
         var found: [Object] = []
-        while true {
-            let page: RangeResponse = try await range(request)
-            for value in page.keyValues {
-                do {
-                    guard let object: Object = try Self.decode(value, kind) else { continue }
-                    if isWanted(object) { found.append(object) }
-                } catch {
-                    guard maySkip(value) else { throw error }
-                }
+        try await scan(request) { (value: KeyValue) throws(APIError) in
+            do throws(APIError) {
+                guard let object: Object = try Self.decode(value, kind) else { return }
+                if isWanted(object) { found.append(object) }
+            } catch {
+                guard maySkip(value) else { throw error }
             }
-            guard page.more, let last: KeyValue = page.keyValues.last else { return found }
-            request.range.start = last.key + [0]
         }
+        return found
     }
 
     func count(_ keys: KeyRange, at revision: Int64) async throws(APIError) -> Int64 {
@@ -129,11 +133,11 @@ struct Past: Sendable {
     /// The keys that are not the same at the two revisions, in order.
     func changedKeys(_ keys: KeyRange, from: Int64, to: Int64) async throws(APIError) -> [Bytes] {
         var earlier: [Bytes: Int64] = [:]
-        for value in try await values(keys, at: from, keysOnly: true) {
+        for value in try await self.keys(in: keys, at: from) {
             earlier[value.key] = value.modRevision
         }
         var changed: [Bytes] = []
-        for value in try await values(keys, at: to, keysOnly: true)
+        for value in try await self.keys(in: keys, at: to)
         where earlier.removeValue(forKey: value.key) != value.modRevision {
             changed.append(value.key)
         }
@@ -148,7 +152,7 @@ struct Past: Sendable {
         let known: Set<String> = Set(Kinds.all.map { $0.qualifiedPlural })
         let definitions: KeyRange = ResourceKind.customResourceDefinition.prefix()
         var lost: [AccessRequest] = []
-        for value in try await values(definitions, at: revision, keysOnly: true) {
+        for value in try await keys(in: definitions, at: revision) {
             guard let name: String = ObjectName(key: value.key)?.name, !known.contains(name) else {
                 continue
             }
@@ -212,7 +216,7 @@ struct Past: Sendable {
     private func journalEntry(at revision: Int64) async throws(APIError) -> (Int64, JournalEntry)? {
         var probe = RangeRequest(.key(JournalEntry.key), revision: revision)
         probe.keysOnly = true
-        let known: [Int64: JournalEntry] = largeEntries.withLock { $0 }
+        let known: [Int64: JournalEntry] = largeEntries.withLock { $0.all }
         if !known.isEmpty, let start: Int64 = try await range(probe).keyValues.first?.modRevision,
             let entry: JournalEntry = known[start]
         {
@@ -221,8 +225,10 @@ struct Past: Sendable {
         guard let found: KeyValue = try await value(JournalEntry.key, at: revision),
             let entry = JournalEntry(found.value)
         else { return nil }
-        if entry.count > 100, known.count < 64 {
-            largeEntries.withLock { $0[found.modRevision] = entry }
+        largeEntries.withLock { large in
+            guard entry.count > 100, large.bytes < Self.largeEntryBytesMax else { return }
+            large.all[found.modRevision] = entry
+            large.bytes += found.value.count
         }
         return (found.modRevision, entry)
     }

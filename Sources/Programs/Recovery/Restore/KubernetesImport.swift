@@ -108,12 +108,11 @@ package struct KubernetesImport {
     private func forEach(
         in range: KeyRange, of keyspace: Keyspace, _ body: (KeyValue) throws -> Void
     ) throws {
-        var request = RangeRequest(range, limit: 100)
-        while true {
+        var pages = RangePages(RangeRequest(range), isPinned: false)
+        while let request: RangeRequest = pages.request {
             let page: RangeResponse = try keyspace.range(request).get()
             try page.keyValues.forEach(body)
-            guard page.more, let last = page.keyValues.last else { return }
-            request.range.start = last.key + [0]
+            pages.advance(past: page)
         }
     }
 

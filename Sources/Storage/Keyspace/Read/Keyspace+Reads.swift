@@ -17,6 +17,10 @@ extension Keyspace {
         _ request: RangeRequest, _ bounds: RangeSelection.Bounds, at revision: Int64,
         in view: StateView
     ) throws(KeyspaceError) -> RangeSelection {
+        var bounds = bounds
+        if request.bytesMax > 0, request.limit > 0, request.isInKeyOrder {
+            bounds.pageBytes = request.bytesMax
+        }
         let selection = try view.select(
             request, bounds, at: revision, count: pageCounts.count(of: request, at: revision))
         pageCounts.note(selection, at: revision)

@@ -12,6 +12,8 @@ struct RangeSelection {
         var encoding: (any RangeEncoding)?
         var wholeBytesMax: Int
         var sortedBytesMax: Int
+        /// Where a page ends before its limit. Never set for a range that the log carries.
+        var pageBytes: Int = .max
 
         /// For answers that are held whole, whatever they are.
         static let none = Bounds(wholeBytesMax: .max, sortedBytesMax: .max)
@@ -21,7 +23,7 @@ struct RangeSelection {
     /// agree on what is too much to read within a transaction.
     static let keyBytes = 96
 
-    let request: RangeRequest
+    private(set) var request: RangeRequest
     let bounds: Bounds
     /// Without values; empty once the answer is too large to hold and in the order of keys.
     private(set) var found: [IndexedKey] = []
@@ -76,6 +78,7 @@ struct RangeSelection {
             return !wantsCount
         }
         bytes += bounds.bytes(entry, keyBytes: keyBytes, request)
+        if bytes >= bounds.pageBytes { request.limit = matching }
         if isHeld, bytes > bounds.wholeBytesMax, request.isInKeyOrder {
             isHeld = false
             found = []

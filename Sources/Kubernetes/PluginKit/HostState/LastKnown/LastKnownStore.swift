@@ -110,8 +110,9 @@ public final class LastKnownStore: Store {
     private var records: [String: [PodRecord]] { nodes.compactMapValues(PodRecord.read(in:)) }
 
     private func read(_ request: RangeRequest) async throws(StoreError) -> RangeResponse {
-        let isPlain: Bool = request == RangeRequest(request.range, limit: request.limit)
-        let name: String? = isPlain ? Self.name(of: request.range) : nil
+        var plain = RangeRequest(request.range, limit: request.limit)
+        plain.bytesMax = request.bytesMax
+        let name: String? = request == plain ? Self.name(of: request.range) : nil
         var failure: StoreError = Self.away
         // Without a copy on disk, the server is asked even if it seems to be down.
         if isAway, let name, !copies.has(name) { await probe() }
@@ -143,12 +144,10 @@ public final class LastKnownStore: Store {
     private func list(_ first: RangeRequest, as name: String) async throws(StoreError)
         -> RangeResponse
     {
-        var request: RangeRequest = first
-        var whole: RangeResponse = try await remote.range(request)
-        request.revision = whole.revision
-        while whole.more, let last = whole.keyValues.last {
-            request.range.start = last.key + [0]
-            let page: RangeResponse = try await remote.range(request)
+        var whole: RangeResponse = try await remote.range(first)
+        var pages = RangePages(first)
+        pages.advance(past: whole)
+        while let page: RangeResponse = try await pages.next(from: remote) {
             whole.keyValues += page.keyValues
             whole.more = page.more
         }

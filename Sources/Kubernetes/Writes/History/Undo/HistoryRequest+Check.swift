@@ -35,7 +35,10 @@ extension HistoryRequest {
                 let all = ObjectName(.pod, namespace: namespace, name: "")
                 guard try await reader.access.reach(all) != nil else { continue }
                 touched?.add("list", all)
-                for pod in try await reader.past.objects(.pod, in: namespace) {
+                let affected: [Object] = try await reader.past.objects(
+                    .pod, in: namespace,
+                    where: { stale.obstacle(to: $0) != nil || stale.problem(of: $0) != nil })
+                for pod in affected {
                     if let obstacle: String = stale.obstacle(to: pod) {
                         let name = ObjectName(pod)
                         add(obstacle, of: name, uid: pod.uid, isReplaced: false, to: &findings)
