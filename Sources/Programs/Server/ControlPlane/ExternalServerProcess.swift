@@ -47,6 +47,7 @@ package struct ExternalServerProcess {
             port = try await plane.serve(APIServer.eventLoops, until: stop)
             link?.send(.ready)
             HugeCodePages.request()
+            FreeMemory.returnPromptly()
             let compaction = CompactionService(
                 store: store, intervalSeconds: compactionSeconds, log: log)
             async let compacting: Void = stop.run(compaction.run)

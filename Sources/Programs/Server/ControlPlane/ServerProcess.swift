@@ -67,6 +67,7 @@ package struct ServerProcess {
             link?.send(.ready)
             options.whenReady()
             HugeCodePages.request()
+            if plane != nil { FreeMemory.returnPromptly() }
             await runPlugins(plane, store, running, backups, group, until: stop)
         }
         log.info("\(replica.name) stops")
