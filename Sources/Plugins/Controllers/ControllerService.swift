@@ -3,6 +3,7 @@ import Basics
 import Documents
 import Kinds
 public import Logging
+import ObjectCache
 import Objects
 public import PKI
 public import PluginSettings
@@ -65,6 +66,7 @@ public struct ControllerService: Sendable {
         // Tools that ignore the fields of controllers know them by this name.
         host.fieldManager = "kube-controller-manager"
         host.namesOnly = [.event]
+        host.abridgement = .controllers
         host.pacesCostlyKeys = true
         host.leaseSeconds = configuration.leaseSeconds
         host.environment = configuration.environment

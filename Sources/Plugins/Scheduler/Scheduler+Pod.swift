@@ -91,7 +91,7 @@ extension Scheduler {
         let sampled: Int = min(cluster.nodeCount, profile.sampleSize(of: cluster.nodeCount))
         round.effort += volumes.effort(nodeCount: sampled)
         attempt.search.extraFilters = []
-        if searches.count >= Self.templatesMax { searches = [:] }
+        if searches.count >= Self.searchesMax { searches = [:] }
         searches[needs] = attempt.search
         latestSearch = needs
     }

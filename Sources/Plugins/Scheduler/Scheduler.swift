@@ -20,8 +20,8 @@ public struct Scheduler: Reconciler {
     ]
     /// All pending pods are reconciled under one key.
     static let key: ObjectReference = ObjectReference(.pod, namespace: "", name: "pending")
-    /// How many different needs are remembered for sharing.
-    static let templatesMax: Int = 128
+    /// For how many different needs the search is remembered.
+    static let searchesMax: Int = 128
 
     public let component: String = Scheduler.name
     /// If false, everything is counted again for each pod. The decisions are the same.
@@ -42,7 +42,8 @@ public struct Scheduler: Reconciler {
     /// Placed pods whose affinity terms are not applied, with the reason, until it is recorded.
     private var ignoredTerms: [ObjectReference: String] = [:]
     private var nominations: [ObjectReference: String] = [:]
-    private var templates: [Footprint: PodNeeds] = [:]
+    /// The needs of pending pods, by the hash of their footprint.
+    private var knownNeeds: WeakBuckets<PodNeeds> = WeakBuckets()
     private var footprints: FootprintCache = FootprintCache()
 
     public init(_ configuration: SchedulerConfiguration = SchedulerConfiguration()) {
@@ -148,10 +149,12 @@ public struct Scheduler: Reconciler {
     private mutating func sharedNeeds(of pod: Object, profile: String) -> PodNeeds {
         let footprint: Footprint = self.footprint(of: pod)
         let rules = PodNeeds.Rules(CoreV1.Pod(pod).spec, profile: profile)
-        if let known: PodNeeds = templates[footprint], known.rules == rules { return known }
-        if templates.count >= Self.templatesMax { templates = [:] }
+        let hash: Int = footprint.hashValue
+        for known in knownNeeds[hash] where known.footprint == footprint && known.rules == rules {
+            return known
+        }
         let needs = PodNeeds(footprint, rules)
-        templates[footprint] = needs
+        knownNeeds.add(needs, hash: hash)
         return needs
     }
 

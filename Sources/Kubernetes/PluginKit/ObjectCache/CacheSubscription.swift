@@ -13,21 +13,42 @@ public final class CacheSubscription: Sendable {
     public let wakeup: Wakeup
     private let cache: ObjectCache
     private let sources: [(feed: Feed, inbox: Inbox)]
+    private let abridgement: Abridgement?
 
-    public init(_ cache: ObjectCache, kinds: [ResourceKind], wakeup: Wakeup = Wakeup()) {
+    public convenience init(_ cache: ObjectCache, kinds: [ResourceKind], wakeup: Wakeup = Wakeup())
+    {
+        self.init(cache, kinds: kinds, abridgement: nil, wakeup: wakeup)
+    }
+
+    /// The objects that `abridgement` covers come abridged, unless another reader needs them whole.
+    package init(
+        _ cache: ObjectCache, kinds: [ResourceKind], abridgement: Abridgement?,
+        wakeup: Wakeup = Wakeup()
+    ) {
+        let abridged: [ResourceKind: Abridgement] = Self.covered(kinds, by: abridgement)
         var sources: [(feed: Feed, inbox: Inbox)] = []
         for feed in kinds.map(cache.feed) where !sources.contains(where: { $0.feed === feed }) {
             let inbox = Inbox(of: feed, wakeup: wakeup)
             let wanted: Set<ResourceKind> = Set(kinds.filter { cache.feed($0) === feed })
             feed.withState { state in
                 state.subscriptions[inbox] = wanted
-                for kind in wanted { _ = state.request(kind) }
+                inbox.abridged = abridged
+                for kind in wanted { _ = state.request(kind, as: abridged[kind]) }
             }
             sources.append((feed, inbox))
         }
         self.cache = cache
         self.wakeup = wakeup
         self.sources = sources
+        self.abridgement = abridgement
+    }
+
+    private static func covered(_ kinds: [ResourceKind], by abridgement: Abridgement?)
+        -> [ResourceKind: Abridgement]
+    {
+        var covered: [ResourceKind: Abridgement] = [:]
+        for kind in kinds where abridgement?.covers(kind) == true { covered[kind] = abridgement }
+        return covered
     }
 
     deinit {
@@ -52,7 +73,8 @@ public final class CacheSubscription: Sendable {
     /// view of them up to date, or nil if the caller must wait for `wakeup` and call again.
     public func setKinds(_ kinds: [ResourceKind]) -> [CacheUpdate]? {
         guard let (feed, inbox) = sources.first else { return nil }
-        return feed.withState { $0.resubscribe(inbox, to: Set(kinds)) }
+        let abridged: [ResourceKind: Abridgement] = Self.covered(kinds, by: abridgement)
+        return feed.withState { $0.resubscribe(inbox, to: Set(kinds), abridged: abridged) }
     }
 
     /// From now on, `wakeup` is not signalled for commits that change only other kinds.

@@ -1,4 +1,5 @@
 import Basics
+import Objects
 
 /// The events that a feed holds for one watch or subscription.
 final class Inbox: @unchecked Sendable, Hashable {
@@ -10,6 +11,8 @@ final class Inbox: @unchecked Sendable, Hashable {
     var isAttached: Bool = false { didSet { holder.assertBegun() } }
     /// Whether a subscription wakes for commits that change none of its kinds.
     var followsRevision: Bool = true { didSet { holder.assertBegun() } }
+    /// The kinds that a subscription accepts abridged.
+    var abridged: [ResourceKind: Abridgement] = [:] { didSet { holder.assertBegun() } }
     /// Events up to here were queued or taken.
     var position: Int64 { didSet { holder.assertBegun() } }
     private(set) var byteCount: Int = 0 { didSet { holder.assertBegun() } }
@@ -48,6 +51,8 @@ final class CachedKind: @unchecked Sendable {
     // Sendable because the feed's lock guards every variable.
     var table: ObjectTable = ObjectTable() { didSet { holder.assertBegun() } }
     var isLoaded: Bool = false
+    /// Set only while the kind has no readers but subscriptions with this abridgement.
+    var abridgement: Abridgement?
     /// No object changed between this revision and the feed's.
     var lastChange: Int64 = 0
     /// The store confirmed that the table was current at this revision.

@@ -33,7 +33,7 @@ public final class CachedObject: Sendable, Hashable {
     /// Shares its names with `previous`, an earlier object of the same key.
     package init(
         _ keyValue: KeyValue, kind: ResourceKind, nameOnly: Bool, previous: CachedObject?,
-        _ packer: inout ObjectPacker
+        abridgement: Abridgement? = nil, _ packer: inout ObjectPacker
     ) {
         let (namespace, name): (String, String) =
             previous.map { ($0.namespace, $0.name) } ?? Self.names(keyValue.key, kind)
@@ -49,7 +49,9 @@ public final class CachedObject: Sendable, Hashable {
             body = nil
             isValid = !name.isEmpty
         } else if !name.isEmpty, let stored = try? StoredValue(keyValue.value), !stored.isSealed {
-            body = packer.body(stored, kind, name: name, previousUID: previous?.uid)
+            body = packer.body(
+                stored, kind, name: name, previous: previous?.body,
+                abridges: abridgement?.spares(kind, namespace, name, stored) == false)
             isValid = true
         } else {
             body = ObjectBody(
@@ -57,6 +59,15 @@ public final class CachedObject: Sendable, Hashable {
                 documents: nil)
             isValid = false
         }
+    }
+
+    /// What a cache with this abridgement would hold of a whole object.
+    package func abridged(by abridgement: Abridgement?) -> CachedObject {
+        guard abridgement != nil else { return self }
+        var packer = ObjectPacker(threshold: .max)
+        return CachedObject(
+            keyValue, kind: kind, nameOnly: false, previous: self, abridgement: abridgement, &packer
+        )
     }
 
     /// The name is empty if the key is not that of an object.

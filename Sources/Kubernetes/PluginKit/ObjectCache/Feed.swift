@@ -120,30 +120,33 @@ final class Feed: Sendable {
     private func load(_ kinds: [ResourceKind], at pinned: Int64) async throws(StoreError) -> Int64 {
         var revision: Int64 = pinned
         var tables: [ResourceKind: ObjectTable] = [:]
+        var abridged: [ResourceKind: Abridgement] = [:]
         for kind in kinds {
-            let known: ObjectTable = withState { $0.kinds[kind]?.table ?? ObjectTable() }
+            let (known, abridgement): (ObjectTable?, Abridgement?) = withState {
+                ($0.kinds[kind]?.table, $0.kinds[kind]?.abridgement)
+            }
             var table = ObjectTable()
-            var request = RangeRequest(kind.prefix(), limit: 500)
+            var request = RangeRequest(kind.prefix(), revision: revision)
             request.keysOnly = namesOnly.contains(kind)
-            if request.keysOnly { request.limit = 10_000 }
-            while true {
-                request.revision = revision
-                request.isSerializable = revision > 0 && store.newestRevision != nil
-                let response: RangeResponse = try await store.range(request)
-                if revision == 0 { revision = response.revision }
-                for keyValue in response.keyValues {
-                    var object: CachedObject? = known[keyValue.key]
+            request.isSerializable = revision > 0 && store.newestRevision != nil
+            var pages = RangePages(request)
+            while let page: RangeResponse = try await pages.next(from: store) {
+                if revision == 0 { revision = page.revision }
+                for keyValue in page.keyValues {
+                    var object: CachedObject? = known?[keyValue.key]
                     if object?.keyValue != keyValue {
-                        object = pack(keyValue, kind, previous: object)
+                        object = pack(keyValue, kind, previous: object, abridgement)
                     }
                     table.replace(keyValue.key, with: object)
                 }
-                guard response.more, let last: KeyValue = response.keyValues.last else { break }
-                request.range.start = last.key + [0]
             }
-            tables[kind] = table
+            (tables[kind], abridged[kind]) = (table, abridgement)
         }
-        withState { [tables, revision] in $0.install(tables, at: revision) }
+        withState { [tables, abridged, revision] state in
+            // A kind that has got a reader of whole objects meanwhile stays missing.
+            let valid = tables.filter { state.kinds[$0.key]?.abridgement === abridged[$0.key] }
+            state.install(valid, at: revision)
+        }
         return revision
     }
 
@@ -151,13 +154,15 @@ final class Feed: Sendable {
         var events: [CacheEvent] = []
         for event in batch.events {
             let key: Bytes = event.keyValue.key
-            let found: (ResourceKind, CachedObject?)? = state.withLock { state in
+            let found: (ResourceKind, CachedObject?, Abridgement?)? = state.withLock { state in
                 guard let kind: ResourceKind = state.kind(of: key) else { return nil }
-                return (kind, state.kinds[kind]?.table[key])
+                let cached: CachedKind? = state.kinds[kind]
+                return (kind, cached?.table[key], cached?.abridgement)
             }
-            guard let (kind, previous) = found else { continue }
+            guard let (kind, previous, abridgement) = found else { continue }
             let new: CachedObject? =
-                event.kind == .put ? pack(event.keyValue, kind, previous: previous) : nil
+                event.kind == .put
+                ? pack(event.keyValue, kind, previous: previous, abridgement) : nil
             events.append(
                 CacheEvent(kind: kind, key: key, revision: event.keyValue.modRevision, new: new))
         }
@@ -165,12 +170,13 @@ final class Feed: Sendable {
     }
 
     private func pack(
-        _ keyValue: KeyValue, _ kind: ResourceKind, previous: CachedObject?
+        _ keyValue: KeyValue, _ kind: ResourceKind, previous: CachedObject?,
+        _ abridgement: Abridgement?
     ) -> CachedObject {
         packers.withLock { packers in
             CachedObject(
                 keyValue, kind: kind, nameOnly: namesOnly.contains(kind), previous: previous,
-                &packers[kind, default: newPacker])
+                abridgement: abridgement, &packers[kind, default: newPacker])
         }
     }
 

@@ -32,24 +32,45 @@ struct FeedState: Sendable {
     }
 
     /// Requests the kind, and keeps it for a while.
-    mutating func use(_ kind: ResourceKind) -> CachedKind {
-        let cached: CachedKind = request(kind)
+    mutating func use(_ kind: ResourceKind, as abridgement: Abridgement? = nil) -> CachedKind {
+        let cached: CachedKind = request(kind, as: abridgement)
         cached.sweepsLeft = limits.idleSweeps
         return cached
     }
 
-    mutating func request(_ kind: ResourceKind) -> CachedKind {
-        if let known: CachedKind = kinds[kind] { return known }
+    /// Every reader gets its table here, and so never one that is abridged against its wish.
+    mutating func request(_ kind: ResourceKind, as abridgement: Abridgement?) -> CachedKind {
+        if let known: CachedKind = kinds[kind] {
+            if known.abridgement != nil, known.abridgement !== abridgement {
+                reload(kind, known, as: nil)
+            }
+            return known
+        }
         let cached = CachedKind(holder: holder)
         kinds[kind] = cached
         if isDriven {
             (cached.isLoaded, cached.version) = (true, max(1, version))
             return cached
         }
+        cached.abridgement = abridgement
         missing.append(kind)
         prefixes[BytesKey(kind.prefix().start), default: []].append(kind)
         needsTask = true
         return cached
+    }
+
+    /// Lists a kind that has no watches again. Its subscriptions continue from a snapshot.
+    private mutating func reload(
+        _ kind: ResourceKind, _ cached: CachedKind, as abridgement: Abridgement?
+    ) {
+        (cached.abridgement, cached.table) = (abridgement, ObjectTable())
+        (cached.isLoaded, cached.version) = (false, 0)
+        if !missing.contains(kind) { missing.append(kind) }
+        needsTask = true
+        for (inbox, wanted) in subscriptions where wanted.contains(kind) {
+            inbox.isAttached = false
+            _ = inbox.take()
+        }
     }
 
     /// The sum of the kinds' versions; nil until all are loaded.
@@ -76,10 +97,18 @@ struct FeedState: Sendable {
         return nil
     }
 
+    /// Drops the kinds that nobody reads, and abridges those that nobody reads whole any more.
     mutating func dropUnused() {
         if isDriven { return }
         for (kind, cached) in kinds.all where cached.sweepsLeft == 0 && cached.watches.isEmpty {
-            if subscriptions.values.contains(where: { $0.contains(kind) }) { continue }
+            let wishes: [Abridgement?] = subscriptions.filter { $0.value.contains(kind) }
+                .map { $0.key.abridged[kind] }
+            if let wish: Abridgement? = wishes.first {
+                if wish != nil, cached.abridgement == nil, wishes.allSatisfy({ $0 === wish }) {
+                    reload(kind, cached, as: wish)
+                }
+                continue
+            }
             kinds[kind] = nil
             missing.removeAll { $0 == kind }
             let prefix = BytesKey(kind.prefix().start)
@@ -132,7 +161,9 @@ struct FeedState: Sendable {
             }
             for (inbox, wanted) in subscriptions
             where inbox.isAttached && wanted.contains(event.kind) {
-                inbox.append(event, bytes: event.heldBytes)
+                var shown: CacheEvent = event
+                if isDriven { shown.new = event.new?.abridged(by: inbox.abridged[event.kind]) }
+                inbox.append(shown, bytes: event.heldBytes)
             }
         }
         revision = max(revision, batch.revision)
@@ -172,17 +203,26 @@ struct FeedState: Sendable {
 
     /// Changes a subscription's kinds. Returns its queued events followed by a snapshot of the
     /// added kinds at the same revision, or nil while those are loading.
-    mutating func resubscribe(_ inbox: Inbox, to wanted: Set<ResourceKind>) -> [CacheUpdate]? {
-        let added: Set<ResourceKind> = wanted.subtracting(subscriptions[inbox] ?? [])
+    mutating func resubscribe(
+        _ inbox: Inbox, to wanted: Set<ResourceKind>, abridged: [ResourceKind: Abridgement]
+    ) -> [CacheUpdate]? {
+        var added: Set<ResourceKind> = wanted.subtracting(subscriptions[inbox] ?? [])
+        added.formUnion(inbox.abridged.keys.filter { abridged[$0] == nil && wanted.contains($0) })
         var objects: [ResourceKind: [CachedObject]] = [:]
         for kind in added {
-            let cached: CachedKind = use(kind)
-            if cached.isLoaded { objects[kind] = cached.table.objects }
+            let cached: CachedKind = use(kind, as: abridged[kind])
+            if cached.isLoaded { objects[kind] = snapshot(of: cached, as: abridged[kind]) }
         }
         guard isLive, inbox.isAttached, objects.count == added.count else { return nil }
         subscriptions[inbox] = wanted
+        inbox.abridged = abridged
         inbox.position = revision
         return [.events(inbox.take()), .snapshot(objects, revision: revision)]
+    }
+
+    /// A driven feed holds whole objects. Its subscribers still see what they would in production.
+    private func snapshot(of cached: CachedKind, as abridgement: Abridgement?) -> [CachedObject] {
+        isDriven ? cached.table.objects.map { $0.abridged(by: abridgement) } : cached.table.objects
     }
 
     func poll(subscription inbox: Inbox) -> CacheUpdate? {
@@ -195,7 +235,7 @@ struct FeedState: Sendable {
         var objects: [ResourceKind: [CachedObject]] = [:]
         for kind in wanted {
             guard let cached: CachedKind = kinds[kind], cached.isLoaded else { return nil }
-            objects[kind] = cached.table.objects
+            objects[kind] = snapshot(of: cached, as: inbox.abridged[kind])
         }
         inbox.isAttached = true
         inbox.position = revision

@@ -6,6 +6,8 @@ import Synchronization
 /// A stored value, whole or as a delta, with its indexed fields and its decoded document.
 final class ObjectBody: Sendable {
     private struct Decoded: Sendable {
+        /// The template that has this body as its base.
+        weak var derived: Template?
         var json: JSON?
         var wasUsed: Bool = false
     }
@@ -16,6 +18,8 @@ final class ObjectBody: Sendable {
     /// The delta if there is a template, otherwise the value.
     let bytes: Bytes
     let template: Template?
+    /// Whether `bytes` are only the text of an `Abridgement`.
+    let isAbridged: Bool
     /// Without it, the document stays decoded.
     private let documents: DecodedDocuments?
     private let decoded: Mutex<Decoded> = Mutex(Decoded())
@@ -23,18 +27,34 @@ final class ObjectBody: Sendable {
 
     init(
         _ bytes: Bytes, size: Int, fields: IndexedFields, template: Template? = nil,
-        documents: DecodedDocuments?
+        isAbridged: Bool = false, documents: DecodedDocuments?
     ) {
         self.bytes = bytes
         self.size = size
         self.fields = fields
         self.template = template
+        self.isAbridged = isAbridged
         self.documents = documents
     }
 
     var value: Bytes { template?.value(bytes, size: size) ?? bytes }
 
+    /// About the memory of the decoded document, apart from what it shares with its template's.
+    var documentBytes: Int { template == nil ? 4 * size : min(4 * size, 1024 + 8 * bytes.count) }
+
+    var isTemplate: Bool { decoded.withLock { $0.derived != nil } }
+
+    /// The template for values like this whole one. It lasts while something uses it.
+    func asTemplate() -> Template? {
+        if let known: Template = decoded.withLock({ $0.derived }) { return known }
+        let made = Template(self)
+        decoded.withLock { $0.derived = made }
+        return made
+    }
+
     var json: JSON? {
+        // So little text is cheaper to parse again than to keep.
+        if isAbridged { return decode() }
         let known: JSON? = decoded.withLock { decoded in
             decoded.wasUsed = true
             return decoded.json
@@ -51,16 +71,19 @@ final class ObjectBody: Sendable {
     }
 
     func decode() -> JSON? {
+        if isAbridged { return try? JSON.parse(bytes) }
         if let patched: JSON = template?.json(bytes) { return patched }
         return (try? StoredValue(value)).flatMap(SharedFieldSets.decode)
     }
 
-    /// Releases the document unless it was read since the previous call. Returns whether it did.
-    func releaseIfIdle() -> Bool {
+    /// Keeps the document only if there is room and it was read since the previous call. Returns
+    /// whether it did.
+    func keepIfUsed(hasRoom: Bool) -> Bool {
         decoded.withLock { decoded in
-            defer { decoded.wasUsed = false }
-            if !decoded.wasUsed { decoded.json = nil }
-            return !decoded.wasUsed
+            let keeps: Bool = hasRoom && decoded.wasUsed
+            decoded.wasUsed = false
+            if !keeps { decoded.json = nil }
+            return keeps
         }
     }
 }
@@ -76,6 +99,9 @@ final class DecodedDocuments: Sendable {
         var addedBytes: Int = 0
     }
 
+    /// Documents in use outlast a sweep, up to what so many intervals add.
+    private static let keptIntervalsMax: Int = 4
+
     private let sweepBytes: Int
     private let state: Locked<State> = Locked(State())
 
@@ -88,7 +114,7 @@ final class DecodedDocuments: Sendable {
     func add(_ body: ObjectBody) {
         let isDue: Bool = state.withLock { state in
             state.entries.append(Entry(body: body))
-            state.addedBytes += body.size
+            state.addedBytes += body.documentBytes
             guard state.addedBytes > sweepBytes else { return false }
             state.addedBytes = 0
             return true
@@ -101,7 +127,14 @@ final class DecodedDocuments: Sendable {
             defer { state = State() }
             return state.entries
         }
-        let kept: [Entry] = entries.filter { $0.body?.releaseIfIdle() == false }
+        var room: Int = sweepBytes.saturatingMultiply(Self.keptIntervalsMax)
+        let kept: [Entry] = entries.filter { entry in
+            guard let body: ObjectBody = entry.body,
+                body.keepIfUsed(hasRoom: body.documentBytes <= room)
+            else { return false }
+            room -= body.documentBytes
+            return true
+        }
         state.withLock { $0.entries += kept }
     }
 }

@@ -30,7 +30,7 @@ public final class ObjectCache: Sendable {
         public var subscriptionBytes: Int = 64 << 20
         /// A decoded document is released when unread for a whole interval.
         public var sweepMilliseconds: UInt64 = 15_000
-        /// For documents, an interval also ends when this much JSON has been decoded.
+        /// For documents, an interval also ends when new ones take about this much memory.
         public var sweepBytes: Int = 16 << 20
         /// After this many values of a kind, further ones are kept as deltas.
         public var packingThreshold: Int = 32

@@ -5,13 +5,7 @@ import Objects
 /// Decodes objects so that equal `managedFields[].fieldsV1` trees are parsed and stored once.
 /// The replicas of a workload and the revisions of an object mostly have the same ones.
 enum SharedFieldSets {
-    private struct Table: Sendable {
-        var trees: [BytesKey: JSON] = [:]
-        var byteCount: Int = 0
-    }
-
-    private static let bytesMax: Int = 256 << 10
-    private static let table: Locked<Table> = Locked(Table())
+    private static let known: SharedValues<JSON?> = SharedValues(bytesMax: 256 << 10)
 
     /// Equivalent to `stored.decode()`.
     static func decode(_ stored: StoredValue) -> JSON? {
@@ -43,14 +37,6 @@ enum SharedFieldSets {
     }
 
     private static func tree(_ text: Bytes) -> JSON? {
-        if let known: JSON = table.withLock({ $0.trees[BytesKey(text)] }) { return known }
-        guard let parsed: JSON = try? JSON.parse(text) else { return nil }
-        guard text.count < bytesMax / 8 else { return parsed }
-        table.withLock { table in
-            if table.byteCount > bytesMax { table = Table() }
-            table.trees[BytesKey(text)] = parsed
-            table.byteCount += text.count
-        }
-        return parsed
+        known.value(of: text) { try? JSON.parse($0) }
     }
 }

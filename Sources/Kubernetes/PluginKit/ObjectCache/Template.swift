@@ -34,6 +34,8 @@ final class Template: Sendable {
     /// The number of JSON values in the text, at any depth.
     var valueCount: Int { nodes.count }
 
+    var heldBytes: Int { text.count + nodes.count * MemoryLayout<Node>.stride }
+
     /// Nil unless the value is compact JSON of a suitable size and depth.
     init?(_ base: ObjectBody) {
         let text: Bytes = base.value
@@ -44,7 +46,8 @@ final class Template: Sendable {
         else { return nil }
         self.base = base
         self.text = text
-        self.nodes = nodes
+        // A copy has no room to spare.
+        self.nodes = nodes.map { $0 }
     }
 
     /// Appends the nodes of the value at `start`, and returns its end.

@@ -6,6 +6,7 @@ import Objects
 struct ParkedPlans {
     struct Entry {
         let attempt: PlanAttempt
+        let byteCount: Int
         let task: Task<Void, Never>
         /// From then on, the key is reconciled beside this plan. Nil for never.
         let exclusiveUntil: MonotonicTime?
@@ -17,6 +18,8 @@ struct ParkedPlans {
     }
 
     private static let countMax: Int = 256
+    /// Beyond this, only plans within an equal share of it are parked.
+    private static let bytesMax: Int = 32 << 20
     /// A key that stands for many objects, such as the scheduler's, waits only this long.
     private static let patienceMilliseconds: UInt64 = 500
     /// After so many overtaken plans in a row the key waits to the end, so that nothing starves.
@@ -35,14 +38,19 @@ struct ParkedPlans {
     ) -> MonotonicTime? {
         guard entries[key] == nil else { return nil }
         let soon: MonotonicTime = .now().advanced(milliseconds: Self.patienceMilliseconds)
-        guard entries.count < Self.countMax else { return soon }
+        guard entries.count < Self.countMax,
+            plan.byteCount <= Self.bytesMax / Self.countMax
+                || entries.values.reduce(0, { $0 + $1.byteCount }) < Self.bytesMax
+        else { return soon }
         let task: Task<Void, Never> = Task { [finished, wakeup] in
             let outcome: PlanAdmission.Outcome = await admission.admit(plan, callsWebhooks: true)
             finished.withLock { $0[key] = outcome }
             wakeup.signal()
         }
         let isExclusive: Bool = admission.owner != nil || losses[key] == Self.lossesMax
-        entries[key] = Entry(attempt: attempt, task: task, exclusiveUntil: isExclusive ? nil : soon)
+        entries[key] = Entry(
+            attempt: attempt, byteCount: plan.byteCount, task: task,
+            exclusiveUntil: isExclusive ? nil : soon)
         return isExclusive ? nil : soon
     }
 

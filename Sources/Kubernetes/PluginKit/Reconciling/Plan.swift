@@ -29,7 +29,8 @@ public struct Plan: Sendable {
     public private(set) var events: [EventRecord] = []
     /// What `mutations` stand for. These go through the write pipeline before they are committed.
     public private(set) var writes: [ObjectWrite] = []
-    /// Bytes of the values that are put; an estimate before admission.
+    /// Bytes of the values that are put. Before admission it is an estimate, and includes the
+    /// objects that are removed, which the plan holds until then.
     public private(set) var byteCount = 0
     /// Reconcile again after this long, whatever happens until then.
     public private(set) var requeueAfterMilliseconds: UInt64?
@@ -83,6 +84,7 @@ public struct Plan: Sendable {
         let key = old.key
         guards.append(.modRevision(key: key, equals: old.revision))
         planned.append(Planned(key: key))
+        byteCount += Self.estimatedSize(old.json)
     }
 
     /// Deletes as a client's DELETE would: gracefully, and with respect for finalizers.

@@ -31,6 +31,8 @@ struct PlanAdmission {
     let options: [ResourceKind: WriteOptions]
     /// The object of the reconciled key, if it has one.
     let owner: Object?
+    /// Of the view on which the plan was made.
+    let revision: Int64
     let now: WallTime
 
     /// Without `callsWebhooks`, a write that needs one is left out and noted in the outcome.
@@ -59,8 +61,12 @@ struct PlanAdmission {
             if key != ownKey { deadline = end }
             session.callsWebhooks = callsWebhooks && (started < end || key == ownKey)
             do {
-                let accepted = try await pipeline.admit(write, options, session, now: now)
-                if case .put(_, let value, _) = accepted.mutation { bytes += value.count }
+                let (accepted, readBytes) = try await admit(write, options, session)
+                if case .put(_, let value, _) = accepted.mutation {
+                    bytes += value.count
+                } else {
+                    bytes += readBytes
+                }
                 admitted.append(accepted)
             } catch {
                 omitted.insert(key)

@@ -50,7 +50,7 @@ extension PluginHost {
         }
         let admission = PlanAdmission(
             pipeline: pipeline, options: options, owner: context.view[key.reference],
-            now: context.now)
+            revision: context.view.revision, now: context.now)
         let outcome: PlanAdmission.Outcome = await admission.admit(plan, callsWebhooks: false)
         // The plan of one object stays whole. Of any other, what needs no webhook goes first.
         guard outcome.needsWebhook, admission.owner != nil || outcome.plan.mutations.isEmpty else {

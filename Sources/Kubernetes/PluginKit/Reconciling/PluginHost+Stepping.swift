@@ -18,7 +18,9 @@ package final class SteppedTerm {
         guard let term: Leadership.Term = try await host.leadership.attempt() else { return nil }
         self.host = host
         self.term = term
-        updates = CacheSubscription(host.cache, kinds: host.configuration.kinds)
+        updates = CacheSubscription(
+            host.cache, kinds: host.configuration.kinds, abridgement: host.configuration.abridgement
+        )
         uptime = UptimeClock(
             trustMilliseconds: UInt64(host.configuration.leaseSeconds) * 1000,
             now: host.cache.monotonicTime)

@@ -3,7 +3,7 @@ import CustomResources
 import DynamicAdmission
 import Kinds
 public import Logging
-import ObjectCache
+package import ObjectCache
 public import Objects
 import Pipeline
 public import Store
@@ -23,6 +23,8 @@ public final class PluginHost {
         public var kinds: [ResourceKind]
         /// Kinds of which the view holds the names only.
         public var namesOnly: [ResourceKind] = []
+        /// What the reconcilers read only the metadata of. It must leave out one of `kinds`.
+        package var abridgement: Abridgement?
         /// False saves memory for a plugin that looks nothing up by UID or owner.
         package var indexesOwners: Bool = true
         public var environment = PluginEnvironment()
@@ -155,7 +157,9 @@ public final class PluginHost {
         let renewal = LeaseRenewal(
             store: store, lease: term.lease, ttlSeconds: configuration.leaseSeconds)
         try await crashGuard.share(through: store)
-        let updates = CacheSubscription(cache, kinds: configuration.kinds, wakeup: renewal.wakeup)
+        let updates = CacheSubscription(
+            cache, kinds: configuration.kinds, abridgement: configuration.abridgement,
+            wakeup: renewal.wakeup)
         prepare(wakeup: renewal.wakeup)
         defer { forget() }
         // A shared cache may not show the last commits of the previous leader or attempt yet.
@@ -206,9 +210,11 @@ public final class PluginHost {
 
     /// Listing a large cluster can take longer than the cache lets a reader wait.
     private func synchronize(_ renewal: LeaseRenewal) async throws {
+        // All kinds are at one revision, and reading an abridged one would load it whole.
+        let kinds = configuration.kinds.filter { configuration.abridgement?.covers($0) != true }
         while !renewal.isLost {
             do throws(StoreError) {
-                return try await cache.synchronize(configuration.kinds, .current)
+                return try await cache.synchronize(kinds, .current)
             } catch {
                 guard error == .timeout, !Task.isCancelled else { throw error }
                 log("still listing the cluster's objects")

@@ -6,6 +6,18 @@ public import Store
 
 /// The state that the writes of one commit share: what they read, and the quota they use.
 public final class AdmissionSession {
+    package struct Listing: Sequence, IteratorProtocol {
+        fileprivate var stored: ArraySlice<CachedObject>
+        fileprivate var staged: ArraySlice<Object>
+
+        package mutating func next() -> Object? {
+            while let entry: CachedObject = stored.popFirst() {
+                if let object: Object = entry.object { return object }
+            }
+            return staged.popFirst()
+        }
+    }
+
     public static let needsWebhook: APIError = .serviceUnavailable("the write needs a webhook")
 
     /// If false, a write that a webhook matches throws `needsWebhook` instead of waiting for it.
@@ -66,16 +78,26 @@ public final class AdmissionSession {
     public func list(
         _ kind: ResourceKind, namespace: String? = nil
     ) async throws(APIError) -> [Object] {
-        var stored: [Object] =
-            try await cachedList(kind, namespace: namespace).objects.compactMap { $0.object }
+        Array(try await listing(kind, namespace: namespace))
+    }
+
+    /// The same, decoded one at a time: a namespace's documents may not fit in memory together.
+    package func listing(
+        _ kind: ResourceKind, namespace: String?
+    ) async throws(APIError) -> Listing {
+        var stored: [CachedObject] = try await cachedList(kind, namespace: namespace).objects
         // Only these two kinds are hidden once removed, because they would reject the other writes.
         // A policy must still see a parameter that is being removed.
         if !removed.isEmpty, kind == .limitRange || kind == .priorityClass {
             stored.removeAll { removed.contains($0.uid) }
         }
-        guard let own: [Bytes: Object] = staged[kind] else { return stored }
-        let added: [Object] = own.values.filter { namespace == nil || $0.namespace == namespace }
-        return stored.filter { own[$0.key] == nil } + added.sorted { $0.name < $1.name }
+        var added: [Object] = []
+        if let own: [Bytes: Object] = staged[kind] {
+            stored.removeAll { own[$0.key] != nil }
+            added = own.values.filter { namespace == nil || $0.namespace == namespace }
+            added.sort { $0.name < $1.name }
+        }
+        return Listing(stored: stored[...], staged: added[...])
     }
 
     /// The objects that configure a plugin: all of them, or the one with a name. The writes of a

@@ -45,6 +45,21 @@ extension WritePipeline {
         }
     }
 
+    /// Admits a removal that no plugin would look at, for which `old` need not be whole. Otherwise
+    /// returns nil.
+    package func admitUnreviewed(removing old: Object, _ options: WriteOptions) throws(APIError)
+        -> AdmittedWrite?
+    {
+        let request = AdmissionRequest(
+            operation: .delete, kind: old.kind, subresource: .none, options: options, old: old,
+            object: old.json)
+        guard !plugins.mutators.contains(where: { $0.handles(request) }),
+            !plugins.allocators.contains(where: { $0.handles(request) }),
+            !plugins.validators.contains(where: { $0.handles(request) })
+        else { return nil }
+        return try AdmittedWrite(request, effect: .remove)
+    }
+
     /// Keeps later writes of the batch from getting a Service's address and node ports too.
     private func hold(
         _ write: AdmittedWrite, _ session: AdmissionSession

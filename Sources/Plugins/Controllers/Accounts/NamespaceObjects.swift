@@ -7,6 +7,8 @@ public import Reconciling
 /// Keeps one object of a fixed name in every namespace that is not going: the `default`
 /// ServiceAccount, or the ConfigMap with the cluster's certificate authority.
 public struct NamespaceObjects: Reconciler {
+    static let rootCertificatesName: String = "kube-root-ca.crt"
+
     public let component: String
     private let kind: ResourceKind
     private let name: String
@@ -24,7 +26,7 @@ public struct NamespaceObjects: Reconciler {
     public static func rootCertificates(_ certificatePEM: String) -> NamespaceObjects {
         NamespaceObjects(
             component: "root-ca-certificate-publisher", kind: .configMap,
-            name: "kube-root-ca.crt", content: ["data": ["ca.crt": .string(certificatePEM)]])
+            name: rootCertificatesName, content: ["data": ["ca.crt": .string(certificatePEM)]])
     }
 
     private init(component: String, kind: ResourceKind, name: String, content: JSON) {

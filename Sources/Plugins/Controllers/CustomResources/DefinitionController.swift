@@ -1,6 +1,7 @@
 public import Basics
 import Documents
 import Kinds
+import ObjectCache
 public import Objects
 public import Reconciling
 
@@ -136,12 +137,14 @@ public struct DefinitionController: Reconciler {
         let kinds: [ResourceKind] = context.view.kinds.filter {
             $0.custom != nil && $0.qualifiedPlural == definition.name
         }
-        let objects: [Object] = kinds.flatMap { context.view.all($0) }
-        for object in objects where !object.isBeingDeleted {
+        var isEmpty: Bool = true
+        for cached in kinds.flatMap(context.view.entries).sorted(by: { $0.precedes($1) }) {
             guard plan.writes.count < Self.burst, plan.byteCount < Self.burstBytesMax else { break }
-            plan.delete(object, now: context.now)
+            guard let object: Object = cached.object else { continue }
+            isEmpty = false
+            if !object.isBeingDeleted { plan.delete(object, now: context.now) }
         }
         if !plan.isEmpty { plan.require(definition) }
-        return objects.isEmpty
+        return isEmpty
     }
 }

@@ -1,5 +1,6 @@
 import Kinds
 import Logging
+import ObjectCache
 import Objects
 import Reconciling
 package import Store
@@ -22,6 +23,7 @@ package struct DefinitionService: Sendable {
     package func run() async {
         var host = PluginHost.Configuration(plugin: Self.plugin, kinds: [.customResourceDefinition])
         host.fieldManager = "kube-apiserver"
+        host.abridgement = Abridgement(covers: { $0.custom != nil })
         host.leaseSeconds = configuration.leaseSeconds
         host.environment = configuration.environment
         host.log = configuration.log

@@ -10,7 +10,7 @@ import Views
 ///
 /// The first token that may sign creates that ConfigMap and opens it to anonymous readers.
 struct BootstrapTokenController: Reconciler {
-    private static let key = ObjectReference(
+    static let key: ObjectReference = ObjectReference(
         .configMap, namespace: "kube-public", name: "cluster-info")
     private static let signaturePrefix: String = "jws-kubeconfig-"
     private static let roleName: String = "martlet:cluster-info"

@@ -9,7 +9,7 @@ import Views
 /// Fills Secrets of type `kubernetes.io/service-account-token` with a token that is valid as long
 /// as the Secret exists, and deletes them with their ServiceAccount.
 struct TokenSecretController: Reconciler {
-    private static let type = "kubernetes.io/service-account-token"
+    static let type: String = "kubernetes.io/service-account-token"
     private static let nameKey = "kubernetes.io/service-account.name"
     private static let uidKey = "kubernetes.io/service-account.uid"
 

@@ -88,17 +88,17 @@ public struct NamespaceController: Reconciler {
                 continue
             }
             progress.content.append("\(kind.plural).\(kind.group) has \(count) resource instances")
-            let objects: [Object]
+            let objects: [CachedObject]
             if kind == .event {
                 objects = context.view.entries(kind, index: .namespace, key: key.name)
-                    .sorted { $0.precedes($1) }.prefix(Self.burst).compactMap(\.object)
+                    .sorted { $0.precedes($1) }
                 // Events are not observed, so their removal does not mark the namespace.
                 plan.requeue(afterMilliseconds: 100)
             } else {
                 let left: Remains = remains(kind, in: key.name, context.view)
                 progress.finalizers.merge(left.finalizers) { $0 + $1 }
                 objects = left.undeleted.prefix(Self.burst).sorted().compactMap {
-                    context.view.object(kind, key.name, $0)
+                    context.view.entry(ObjectReference(kind, namespace: key.name, name: $0))
                 }
             }
             if let refusal: APIError = empty(objects, &plan, context) {
@@ -132,17 +132,18 @@ public struct NamespaceController: Reconciler {
     }
 
     /// Returns the first refusal by admission.
-    private func empty(_ objects: [Object], _ plan: inout Plan, _ context: ReconcileContext)
+    private func empty(_ objects: [CachedObject], _ plan: inout Plan, _ context: ReconcileContext)
         -> APIError?
     {
         var refusal: APIError?
         var options = DeleteOptions()
         options.propagation = .background
-        for object in objects {
+        for cached in objects.prefix(Self.burst) {
             guard plan.writes.count < Self.burst, plan.byteCount < Self.burstBytesMax else {
                 plan.requeue(afterMilliseconds: 1)
                 break
             }
+            guard let object: Object = cached.object else { continue }
             if let error: APIError = context.rejection(of: object) {
                 refusal = refusal ?? error
             } else if object.kind == .event {

@@ -70,8 +70,9 @@ struct PodSecurity: ValidatingAdmission {
         let standard = SecurityStandard(.enforce, labels)
         guard request.old != nil, standard != SecurityStandard(.enforce, before) else { return }
         var count = 0
-        let pods = try await session.list(.pod, namespace: request.name)
-        for pod in pods.prefix(Self.podsCheckedMax) {
+        var pods = try await session.listing(.pod, namespace: request.name)
+        for _ in 0..<Self.podsCheckedMax {
+            guard let pod: Object = pods.next() else { break }
             guard let faults = standard.report(CoreV1.Pod(pod)) else { continue }
             count += 1
             if count > Self.podsNamedMax { continue }
@@ -80,7 +81,7 @@ struct PodSecurity: ValidatingAdmission {
         if count > Self.podsNamedMax {
             session.warnings.append("\(count - Self.podsNamedMax) more pods violate the new level")
         }
-        if pods.count > Self.podsCheckedMax {
+        if pods.next() != nil {
             session.warnings.append("only the first \(Self.podsCheckedMax) pods were checked")
         }
     }

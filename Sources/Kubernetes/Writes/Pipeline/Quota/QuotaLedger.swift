@@ -88,8 +88,8 @@ struct QuotaLedger {
                     quota.devices = try await deviceCharges(in: namespace, adding: [], session)
                 }
                 for kind in kinds {
-                    let all: [Object] = try await session.list(kind, namespace: namespace)
-                    quota.recount(kind, all.filter { !session.removed.contains($0.uid) })
+                    let all = try await session.listing(kind, namespace: namespace)
+                    quota.recount(kind, all.lazy.filter { !session.removed.contains($0.uid) })
                 }
                 quota.used.merge(known) { _, stored in stored }
             }

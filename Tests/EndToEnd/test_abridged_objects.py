@@ -1,0 +1,135 @@
+"""Controllers keep only the metadata of what they do not read, and nobody else can tell."""
+
+import base64
+import os
+import pathlib
+import signal
+import unittest
+
+from api_client import Client
+from cluster import Cluster, wait_for
+
+ADMISSION = "/apis/admissionregistration.k8s.io/v1/validatingadmissionpolic"
+DEFINITIONS = "/apis/apiextensions.k8s.io/v1/customresourcedefinitions"
+VERSION = {"name": "v1", "served": True, "storage": True, "schema": {"openAPIV3Schema": {
+    "type": "object", "x-kubernetes-preserve-unknown-fields": True}}}
+
+
+def named(name, metadata=None, **content):
+    return {"metadata": {"name": name, **(metadata or {})}, **content}
+
+
+def owned_by(owner):
+    return {"ownerReferences": [{
+        "apiVersion": owner["apiVersion"], "kind": owner["kind"], "controller": True,
+        "name": owner["metadata"]["name"], "uid": owner["metadata"]["uid"]}]}
+
+
+class AbridgedObjects(unittest.TestCase):
+    @classmethod
+    def setUpClass(cls):
+        cls.cluster = Cluster(replicas=1, nodes=0, flags=["--disable=proxy,dns,ingress"])
+        cls.addClassCleanup(cls.cluster.close)
+        cls.cluster.up()
+
+    def setUp(self):
+        self.api = Client(self.cluster, admin=True)
+
+    def ask(self, method, path, body=None):
+        media = "application/merge-patch+json" if method == "PATCH" else "application/json"
+        status, answer = self.api.ask(method, path, body, {"Content-Type": media})
+        self.assertLess(status, 300, answer)
+        return answer
+
+    def shows(self, path, text):
+        wait_for(f"{text} in {path}", lambda: text in str(self.ask("GET", path)))
+
+    def namespace(self, name):
+        """Once it returns, the controllers have seen all earlier writes."""
+        self.api.create("/api/v1/namespaces", named(name))
+        self.api.until(f"/api/v1/namespaces/{name}/configmaps/kube-root-ca.crt", 200)
+        return "/api/v1/namespaces/" + name
+
+    def define(self, kind, namespace):
+        plural = kind.lower() + "s"
+        self.api.create(DEFINITIONS, named(plural + ".test.dev", spec={
+            "group": "test.dev", "scope": "Namespaced", "names": {"kind": kind, "plural": plural},
+            "versions": [VERSION]}))
+        path = f"/apis/test.dev/v1/namespaces/{namespace}/{plural}"
+        self.api.until(path, 200)
+        return path
+
+    def test_writes_of_controllers_keep_the_content(self):
+        space = self.namespace("kept")
+        owner = self.api.create(space + "/configmaps", named("owner"))
+        # A client cannot set the mark of an abridged object.
+        metadata = {"annotations": {"a": "b"}, "finalizers": ["test.dev/keep"], "abridged": True}
+        paths = [space + "/secrets", space + "/configmaps", self.define("Note", "kept")]
+        for path in paths:
+            self.api.create(path, named("one", metadata | owned_by(owner), data={"key": "dGV4"}))
+        self.ask("DELETE", space + "/configmaps/owner?propagationPolicy=Orphan")
+        self.api.until(space + "/configmaps/owner", 404)
+        self.ask("DELETE", space)
+        for path in paths:
+            self.shows(path + "/one", "deletionTimestamp")
+            found = self.ask("GET", path + "/one")
+            self.assertEqual(found["data"], {"key": "dGV4"})
+            self.assertEqual(found["metadata"]["annotations"], {"a": "b"})
+            self.assertIn("f:data", found["metadata"]["managedFields"][0]["fieldsV1"])
+            self.assertFalse(found["metadata"].keys() & {"ownerReferences", "abridged"})
+
+    def test_a_policy_sees_whole_objects_and_parameters(self):
+        space = self.namespace("guarded")
+        for name in ("keep", "drop"):
+            self.api.create(space + "/secrets", named(name, data={"key": name}))
+        self.api.create("/api/v1/namespaces/default/configmaps", named("rule", data={"is": "keep"}))
+        self.api.create(ADMISSION + "ies", named("guard", spec={
+            "paramKind": {"apiVersion": "v1", "kind": "ConfigMap"},
+            "matchConstraints": {
+                "namespaceSelector": {"matchLabels": {"kubernetes.io/metadata.name": "guarded"}},
+                "resourceRules": [{"apiGroups": [""], "apiVersions": ["v1"],
+                                   "operations": ["DELETE"], "resources": ["secrets"]}]},
+            "validations": [
+                {"expression": "oldObject.data.key != params.data.is", "message": "precious"}]}))
+        self.api.create(ADMISSION + "ybindings", named("guard", spec={
+            "policyName": "guard", "validationActions": ["Deny"], "paramRef": {
+                "name": "rule", "namespace": "default", "parameterNotFoundAction": "Deny"}}))
+        self.ask("DELETE", space)
+        self.api.until(space + "/secrets/drop", 404)
+        self.shows(space, "precious")
+        self.assertEqual(self.api.get(space + "/secrets/keep"), 200)
+        self.ask("DELETE", ADMISSION + "ybindings/guard")
+
+    def test_a_kind_that_gains_a_scale_is_read(self):
+        space = self.namespace("scaled")
+        herd = self.api.create(self.define("Herd", "scaled"), named("herd", spec={"size": 7}))
+        self.api.create(space + "/pods", named("pod", owned_by(herd), spec={
+            "containers": [{"name": "web", "image": "web"}]}))
+        budgets = "/apis/policy/v1/namespaces/scaled/poddisruptionbudgets"
+        self.api.create(budgets, named("all", spec={"selector": {}, "maxUnavailable": 1}))
+        self.shows(budgets, "has no scale subresource")
+        scale = {"specReplicasPath": ".spec.size", "statusReplicasPath": ".status.size"}
+        self.ask("PATCH", DEFINITIONS + "/herds.test.dev",
+                 {"spec": {"versions": [VERSION | {"subresources": {"scale": scale}}]}})
+        self.shows(budgets, "'expectedPods': 7")
+
+    def test_large_secrets_are_neither_kept_nor_listed_at_once(self):
+        def peak_mebibytes():
+            """Of private memory, taking the mapped files as they are now."""
+            pid = int(pathlib.Path(self.cluster.directory, "plugins-1/pid").read_text())
+            lines = pathlib.Path(f"/proc/{pid}/status").read_text().splitlines()
+            sizes = {line.split()[0]: int(line.split()[1]) for line in lines if line.endswith("kB")}
+            return pid, (sizes["VmHWM:"] - sizes["RssFile:"]) // 1024
+
+        secrets = self.namespace("large") + "/secrets"
+        pid, before = peak_mebibytes()
+        data = {"release": base64.b64encode(os.urandom(600_000)).decode()}
+        for number in range(60):
+            self.api.create(secrets, named(f"s{number}", data=data))
+        os.kill(pid, signal.SIGKILL)
+        self.namespace("restarted")
+        # They are stored in 46 MiB.
+        self.assertLess(peak_mebibytes()[1], before + 35)
+        self.assertEqual([one["data"] == data for one in self.ask("DELETE", secrets)["items"]],
+                         [True] * 60)
+        self.assertEqual(self.ask("GET", secrets)["items"], [])
