@@ -1,9 +1,10 @@
 import Basics
 import Documents
 import Objects
+import TestSupport
 import Testing
 
-/// 9 MB in all, so that the end of a protobuf list is encoded twice.
+/// 9 MB in all, which is more than a list holds between its passes.
 @Test func `Streamed lists equal the objects that were created`() async throws {
     let cluster = try await TestCluster()
     var created: [JSON] = []
@@ -16,7 +17,7 @@ import Testing
     for index in created.indices {
         for key in ["kind", "apiVersion"] { created[index][key] = nil }
     }
-    for query in ["", "?labelSelector=all%3Dyes", "?limit=400", "?resourceVersion=1"] {
+    for query in ["", "?limit=400", "?labelSelector=all%3Dyes", "?resourceVersion=1"] {
         let path = TestCluster.configMaps + query
         let list = await cluster.ask("GET", path).json
         let hasAll = list["items"] == .array(created)
@@ -31,12 +32,27 @@ import Testing
             table.json["rows"]?.elements.map { $0["cells"]?[0] }
                 == created.map { $0.path("metadata", "name") })
     }
+    // Later pages come from the store, and each is larger than what it holds.
+    for query in ["?limit=140", "?limit=140&labelSelector=all", "?limit=20"] {
+        var (items, token): ([JSON], String?) = ([], "")
+        while let next = token {
+            let page = await cluster.ask(
+                "GET", "\(TestCluster.configMaps)\(query)&continue=\(next)"
+            ).json
+            items += page["items"]?.elements ?? []
+            token = page.path("metadata", "continue")?.stringValue
+            let left = token == nil || query.hasSuffix("all") ? nil : Int64(300 - items.count)
+            #expect(page.path("metadata", "remainingItemCount")?.intValue == left)
+        }
+        let hasAll = items == created
+        #expect(hasAll, "\(query)")
+    }
 }
 
 @Test func `Lists from the cache equal lists from the store while objects change`() async throws {
     let cluster = try await TestCluster()
     var random = SeededRandom(seed: 48)
-    // This loads the kind. A limit makes a list read the store.
+    // This loads the kind. An exact version makes a list read the store.
     _ = await cluster.ask("GET", "/api/v1/configmaps?labelSelector=a")
     for changes in [300, 0, 0, 1, 40] {
         for _ in 0..<changes {
@@ -53,7 +69,8 @@ import Testing
         for path in ["/api/v1/configmaps", TestCluster.configMaps] {
             for accept in ["application/json", "application/vnd.kubernetes.protobuf"] {
                 let cached = await cluster.ask("GET", path, accept: accept)
-                let stored = await cluster.ask("GET", path + "?limit=1000", accept: accept)
+                let exact = "?limit=1000&resourceVersion=\(cluster.store.newestRevision ?? 0)"
+                let stored = await cluster.ask("GET", path + exact, accept: accept)
                 let isSame = cached.body == stored.body
                 #expect(isSame && cached.body.count > 20_000, "\(path) \(accept)")
             }
@@ -98,62 +115,5 @@ import Testing
             watch.stop()
         }
         late.stop()
-    }
-}
-
-/// Pods have stencils. Secrets have none, so repeated lists of them come from `ListedItems`.
-@Test(arguments: ["secrets", "pods"])
-func `Repeated protobuf lists show every change`(resource: String) async throws {
-    let cluster = try await TestCluster()
-    let path = "/api/v1/namespaces/default/" + resource
-    var random = SeededRandom(seed: 60)
-    func create(_ number: Int) async throws {
-        var json = resource == "pods" ? TestCluster.pod("") : ["stringData": ["a": "b"]]
-        json["metadata"] = [
-            "name": .string("n\(number)"), "labels": ["on": .string("\(random.below(2))")],
-        ]
-        try await cluster.create(path, json)
-    }
-    for number in 0..<200 { try await create(number) }
-    for round in 0..<5 {
-        for _ in 0..<[0, 1, 30, 0, 200][round] {
-            let number = random.below(200)
-            if random.chance(1, in: 4) {
-                _ = await cluster.ask("DELETE", "\(path)/n\(number)")
-                try await create(number)
-            } else {
-                // Often of the same size as before.
-                let note = String(repeating: "\(round)", count: random.below(2) * 150)
-                let answer = await cluster.ask(
-                    "PATCH", "\(path)/n\(number)",
-                    ["metadata": ["annotations": ["a": .string(note)]]],
-                    type: "application/merge-patch+json")
-                try #require(answer.status == 200)
-            }
-        }
-        for query in ["?labelSelector=on%3D1", "", "?labelSelector=on&limit=150"] {
-            var shell = await cluster.ask("GET", path + query).json
-            let items = try #require(shell["items"]?.elements)
-            shell["items"] = nil
-            let list = try #require(ProtobufEncoder(shell))
-            let bytes = items.flatMap { list.encode(item: $0) }
-            // The first list notes sizes, the second keeps the items, and the others use them.
-            let answers = await withTaskGroup(of: Bytes.self) { tasks in
-                for _ in 0..<4 {
-                    tasks.addTask {
-                        await cluster.ask(
-                            "GET", path + query, accept: "application/vnd.kubernetes.protobuf"
-                        ).body
-                    }
-                }
-                return await tasks.reduce(into: [Bytes]()) { $0.append($1) }
-            }
-            for answer in answers {
-                let envelope = try ProtobufEnvelope(answer)
-                // Only the items, because a continue token holds the time.
-                let isSame = answer[envelope.raw].suffix(bytes.count).elementsEqual(bytes)
-                #expect(isSame && items.count > 50, "\(round) \(query)")
-            }
-        }
     }
 }

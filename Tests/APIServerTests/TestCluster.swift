@@ -18,11 +18,15 @@ final class TestCluster: Sendable {
     let isOutOfService = Locked(false)
     private let handler: any HTTPHandler
 
-    init(serviceRange: String = "10.96.0.0/16", auditLog: AuditLog? = nil) async throws {
+    init(
+        serviceRange: String = "10.96.0.0/16", auditLog: AuditLog? = nil,
+        representations: RepresentationCache? = nil
+    ) async throws {
         store = try KeyspaceStore()
         var options = APIServer.Options()
         options.serviceRange = serviceRange
         options.auditLog = auditLog
+        options.representations = representations
         options.tokenKey = tokenKey
         options.isOutOfService = { [isOutOfService] in isOutOfService.withLock { $0 } }
         server = APIServer(store: store, options: options)
@@ -66,12 +70,13 @@ final class TestCluster: Sendable {
     /// Asks for something that goes on, such as a watch.
     func begin(
         _ method: String, _ target: String, bytes: Bytes = [], type: String = "application/json",
-        accept: String? = nil, peer: PeerIdentity? = admin
+        accept: String? = nil, peer: PeerIdentity? = admin, encoding: String? = nil
     ) -> TestStream {
         let parts = target.split(separator: "?", maxSplits: 1).map(String.init)
         var headers: HTTPHeaders = [:]
         if !bytes.isEmpty { headers.add("content-type", type) }
         if let accept { headers.add("accept", accept) }
+        headers["accept-encoding"] = encoding
         let stream = TestStream()
         let head = HTTPRequestHead(
             method: method, path: parts[0], query: parts.count > 1 ? parts[1] : "",

@@ -5,6 +5,7 @@ import http.server
 import json
 import os
 import pathlib
+import random
 import ssl
 import subprocess
 import threading
@@ -39,10 +40,13 @@ def named(name, **spec):
 class Converter(http.server.BaseHTTPRequestHandler):
     """`spec.old` of v1 is `spec.new` of v2."""
 
+    converted = []
+
     def do_POST(self):
         review = json.loads(self.rfile.read(int(self.headers["Content-Length"])))
         request = review.pop("request")
         wanted = request["desiredAPIVersion"]
+        self.converted.extend(one["metadata"]["name"] for one in request["objects"])
         key = "old" if wanted.endswith("v1") else "new"
         objects = [{**one, "apiVersion": wanted, "spec": {key: "".join(one["spec"].values())}}
                    for one in request["objects"]]
@@ -215,6 +219,49 @@ class CustomResources(unittest.TestCase):
         wait_for("the mark", lambda: "deletionTimestamp" in self.read(v2 + "/b")["metadata"])
         self.patch(v2 + "/b", {"metadata": {"finalizers": None}})
         self.api.until(v2, 404)
+
+    def test_reads_share_conversions_until_the_definition_changes(self):
+        def second(default):
+            columns = [{"name": "N", "type": "integer", "jsonPath": ".spec.n"},
+                       {"name": "V", "type": "string", "jsonPath": ".metadata.resourceVersion"}]
+            return version({"new": TEXT, "n": {**NUMBER, "default": default}}, "v2",
+                           additionalPrinterColumns=columns)
+
+        first, seeded, stored = version({"old": TEXT}), random.Random(73), {}
+        v1 = self.define("Coin", first, second(0),
+                         conversion={"strategy": "Webhook", "webhook": self.start_converter()})
+        v2 = v1.replace("/v1/", "/v2/")
+        table = {"Accept": "application/json;as=Table;g=meta.k8s.io;v=v1"}
+        for default in range(3):
+            self.redefine("coins", first, second(default))
+            Converter.converted.clear()
+            expected = list(stored)
+            start = self.read(v2)["metadata"]["resourceVersion"]
+            watches = [self.watch(v2, f"resourceVersion={start}") for _ in range(6)]
+            for _ in range(6):
+                name = seeded.choice("abcd")
+                if name in stored:
+                    self.api.ask("DELETE", f"{v1}/{name}")
+                    self.assertEqual({next(watch)["type"] for watch in watches}, {"DELETED"})
+                stored[name] = self.api.create(v1, named(name, old=str(seeded.random())))
+                expected.append(name)
+                shown = {key: {**one, "apiVersion": "test.dev/v2",
+                               "spec": {"new": one["spec"]["old"], "n": default}}
+                         for key, one in sorted(stored.items())}
+                self.assertEqual([next(watch)["object"] for watch in watches], [shown[name]] * 6)
+                self.assertEqual(self.read(f"{v2}/{name}"), shown[name])
+                self.assertEqual(self.read(v2)["items"], list(shown.values()))
+                self.assertEqual(
+                    [row["cells"] for row in self.api.ask("GET", v2, headers=table)[1]["rows"]],
+                    [[key, default, one["metadata"]["resourceVersion"]]
+                     for key, one in shown.items()])
+            self.assertCountEqual(Converter.converted, expected)
+        # One object that cannot be converted fails every watch and list, but no other object.
+        self.api.create(v1, named("z", old="garbage"))
+        self.assertEqual({next(watch)["type"] for watch in watches}, {"ERROR"})
+        self.assertEqual((self.api.get(v2), self.api.get(f"{v2}/{name}")), (500, 200))
+        self.api.ask("DELETE", DEFINITIONS + "/coins.test.dev")
+        self.api.until(v1, 404)
 
     def test_undo_keeps_the_fields_of_another_version(self):
         first, second = version({"old": TEXT}), version({"new": TEXT}, "v2")

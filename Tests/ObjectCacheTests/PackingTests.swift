@@ -91,38 +91,6 @@ import Testing
         }
     }
 
-    @Test(arguments: 0..<6) func stencilsEncodeDeltasAsTheirDocuments(seed: Int) throws {
-        var random = SeededRandom(seed: UInt64(seed))
-        var (packer, stencils) = (ObjectPacker(threshold: 0), ListStencils())
-        let list = try #require(ProtobufEncoder(["apiVersion": "v1", "kind": "PodList"]))
-        let fields = JSON.array((0..<3).map { _ in tree(&random, depth: 2) })
-        var patched = 0
-        for number in 0..<150 {
-            let time = WallTime(microseconds: Int64(random.next() >> 14)).rfc3339
-            let status: JSON = [
-                "startTime": .string(time), "podIPs": [["ip": .string("10.0.0.\(number)")]],
-                "message": .string(String(repeating: "m", count: 130 + random.below(150))),
-                "conditions": [["type": "Ready", "observedGeneration": .integer(Int64(number))]],
-            ]
-            // The first object becomes the template of most.
-            let part = number == 0 ? 2 : random.below(4)
-            var plain = pod(number, status: part == 0 ? varied(status, &random) : status)
-            let owned = part == 1 ? varied(fields, &random) : fields
-            plain.metadata["managedFields"] = [["fieldsV1": ["f:a": owned]]]
-            // The splice point then moves with the edits before it.
-            if seed % 2 == 1, var object = plain.json.objectValue {
-                object.prepend("status", plain.status)
-                plain.json = .object(object)
-            }
-            let cached = pack(plain.key, plain.encodeStored(), &packer)
-            var out: Bytes = [1]
-            let isPatched = stencils.append(cached, of: list, to: &out)
-            #expect(out == [1] + (isPatched ? list.encode(item: plain.wireJSON) : []))
-            patched += isPatched ? 1 : 0
-        }
-        #expect(patched > 40)
-    }
-
     /// An etcd client can store any text behind a valid header.
     @Test func irregularTextDecodesAsWithoutATemplate() throws {
         var random = SeededRandom(seed: 1)

@@ -30,9 +30,9 @@ import Testing
         let text: Bytes = json.bytes()
         let direct = try #require(ProtobufEncoder(text: text, kind: .pod))
         #expect(direct.bytes == ProtobufEncoder(json)?.bytes)
-        let list = try #require(ProtobufEncoder(["apiVersion": "v1", "kind": "PodList"]))
-        #expect(list.encode(itemText: text) == list.encode(item: json))
-        for end in text.indices { #expect(list.encode(itemText: Bytes(text[..<end])) == nil) }
+        for end in text.indices {
+            #expect(ProtobufEncoder(text: Bytes(text[..<end]), kind: .pod) == nil)
+        }
     }
 
     private func roundTrip(json: Bytes, protobuf: Bytes) throws {

@@ -30,22 +30,6 @@ private struct DocumentMaker {
         return json
     }
 
-    /// Gives some values at any depth another content, of the same or another type.
-    mutating func vary(_ json: JSON, one rarity: Int) -> JSON {
-        if random.chance(1, in: 8 * rarity) { return Self.odd[random.below(Self.odd.count)] }
-        switch json {
-        case .object(var object):
-            for member in object { object[member.key] = vary(member.value, one: rarity) }
-            return .object(object)
-        case .array(let elements): return .array(elements.map { vary($0, one: rarity) })
-        case .string(let text) where random.chance(1, in: rarity):
-            return .string(text.dropLast() + String(repeating: "Z", count: random.below(6)))
-        case .integer where random.chance(1, in: rarity): return .integer(Int64(random.below(500)))
-        case .bool(let flag) where random.chance(1, in: rarity): return .bool(!flag)
-        default: return json
-        }
-    }
-
     private mutating func value(_ field: SchemaField, depth: Int) -> JSON {
         if random.chance(1, in: 15) { return Self.odd[random.below(Self.odd.count)] }
         switch field.type {
@@ -57,6 +41,14 @@ private struct DocumentMaker {
             let time = WallTime(microseconds: Int64(random.next() >> 12) - (1 << 50))
             return .string(random.chance(1, in: 2) ? time.rfc3339 : time.rfc3339Micro)
         case .raw: return ["f:a": ["k:{\"name\":\"\\\\\"}": [:]]]
+        case .bytes:
+            let bytes = (0..<random.below(300)).map { _ in UInt8(random.below(256)) }
+            return .string(Base64.encode(bytes) + ["", "", "", "\n", "=", "A=A="][random.below(6)])
+        case .string where random.chance(1, in: 5):
+            let parts = [
+                "\n", "\t\r", "\"", "\\", "<&>", "é", "\u{1}", String(repeating: "x", count: 150),
+            ]
+            return .string((0..<random.below(6)).map { _ in parts[random.below(8)] }.joined())
         default:
             let length = random.chance(1, in: 200) ? 20_000 : random.below(40)
             return .string(String(repeating: "Q", count: length))
@@ -87,8 +79,7 @@ private struct DocumentMaker {
 
     @Test func aMemoDoesNotChangeTheItemsOfAList() throws {
         var maker = DocumentMaker(random: SeededRandom(seed: 48))
-        let list = try #require(ProtobufEncoder(["apiVersion": "v1", "kind": "PodList"]))
-        var memo = TranscodingMemo()
+        let memo = TranscodingMemo()
         var pod = try JSON.parse(Golden.read("core.v1.Pod.json"))
         for _ in 0..<100 {
             let other = maker.object(Schema.message(of: .pod), depth: 0)
@@ -97,69 +88,49 @@ private struct DocumentMaker {
                     pod.set(member.value, at: part, member.key)
                 }
             }
-            var out: Bytes = []
-            let isDirect = list.append(itemText: pod.bytes(), to: &out, memo: &memo)
-            try #require(isDirect && out == list.encode(item: pod))
+            let direct = ProtobufEncoder.transcode(pod.bytes(), as: "api.core.v1.Pod", memo: memo)
+            try #require(direct != nil && direct == ProtobufEncoder(pod)?.message)
         }
     }
 
-    /// Appends the outermost values that differ in more than their members or elements.
-    private func differences(
-        _ old: JSON, _ new: JSON, at start: Int,
-        _ found: inout [(old: Range<Int>, new: Range<Int>)],
-        _ texts: inout Bytes
-    ) {
-        if old == new { return }
-        var position = start + 1
-        if let members = old.objectValue, members.keys == new.objectValue?.keys {
-            for member in members {
-                position += JSON.string(member.key).bytes().count + 1
-                differences(member.value, new[member.key] ?? .null, at: position, &found, &texts)
-                position += member.value.bytes().count + 1
-            }
-        } else if let elements = old.arrayValue, elements.count == new.arrayValue?.count {
-            for (one, other) in zip(elements, new.elements) {
-                differences(one, other, at: position, &found, &texts)
-                position += one.bytes().count + 1
-            }
-        } else {
-            let first = texts.count
-            new.write(to: &texts)
-            found.append((start..<start + old.bytes().count, first..<texts.count))
-            texts.append(UInt8(ascii: ","))
+    @Test func everyListHasItsItemsInField2() {
+        for kind in Kinds.served where kind.custom == nil && kind.isStored {
+            let list = Schema.message(apiVersion: kind.apiVersion, kind: kind.listKind)
+            #expect(list?.property("items")?.number == 2, "\(kind)")
         }
     }
 
-    @Test func aStencilGivesTheItemThatItsDocumentGivesForEveryKind() throws {
-        var maker = DocumentMaker(random: SeededRandom(seed: 60))
-        var (patched, all) = (0, 0)
+    @Test func excerptsGiveTheCellsMatchesAndMetadataOfWholeObjects() throws {
+        var maker = DocumentMaker(random: SeededRandom(seed: 73))
         for kind in Kinds.served where kind.custom == nil {
-            let shell: JSON = [
-                "apiVersion": .string(kind.apiVersion), "kind": .string(kind.listKind),
-            ]
-            guard let message = Schema.message(kind.message), let list = ProtobufEncoder(shell)
-            else { continue }
-            for _ in 0..<4 {
-                let base = maker.object(message, depth: 0)
-                let stencil = list.stencil(itemText: base.bytes())
-                for rarity in [3, 10, 30, 100] {
-                    let other = maker.vary(base, one: rarity)
-                    var replacements: [(old: Range<Int>, new: Range<Int>)] = []
-                    var (texts, out): (Bytes, Bytes) = ([], [])
-                    differences(base, other, at: 0, &replacements, &texts)
-                    if replacements.isEmpty { continue }
-                    all += 1
-                    let patch = stencil?.patch(replacing: replacements.map(\.old))
-                    guard patch?.append(texts, at: replacements.map(\.new), to: &out) == true else {
-                        #expect(out.isEmpty)
-                        continue
-                    }
-                    patched += 1
-                    try #require(out == list.encode(item: other), "\(base) \(other)")
+            guard let message = Schema.message(kind.storageKind.message) else { continue }
+            for _ in 0..<(kind == .pod ? 200 : 12) {
+                let stored = try StoredValue(StoredValue.encode(maker.object(message, depth: 0)))
+                let (whole, table) = (try stored.decode(), kind.rules.table)
+                let part = try JSON.parse(table.excerpt.text(of: stored))
+                let now = WallTime(microseconds: Int64(maker.random.next() >> 12))
+                try #require(table.cells(part, now: now) == table.cells(whole, now: now), "\(kind)")
+                var metadata: Bytes = []
+                try stored.appendMetadata(to: &metadata, revision: 7)
+                let wire = Object(kind: kind, json: whole, revision: 7).wireJSON
+                try #require(JSON.parse(metadata) == wire["metadata"])
+                for field in kind.rules.selectableFields {
+                    let selector = try FieldSelector(parsing: "\(field.name)=\(field.absent)")
+                        .checked(for: kind)
+                    let named = try JSON.parse(selector.excerpt.text(of: stored))
+                    try #require(selector.matches(object: named) == selector.matches(object: whole))
                 }
             }
         }
-        #expect(all > 300 && patched > all / 3, "\(patched) of \(all)")
+    }
+
+    @Test func theExcerptOfASecretHasNoneOfItsData() throws {
+        let secret: JSON = [
+            "data": ["a": .string(String(repeating: "A", count: 9000))], "type": "t",
+        ]
+        let text = ResourceKind.secret.rules.table.excerpt.text(
+            of: try StoredValue(StoredValue.encode(secret)))
+        #expect(text == Bytes(#"{"data":{"a":null},"type":"t","metadata":{}}"#.utf8))
     }
 
     @Test func damagedTextIsRefusedOrEncodedAsItIsParsed() throws {

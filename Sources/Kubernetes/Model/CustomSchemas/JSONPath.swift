@@ -33,6 +33,16 @@ public struct JSONPath: Sendable {
         return names.count == steps.count && !names.isEmpty ? names : nil
     }
 
+    /// The keys that lead to the part of a document which holds every match.
+    public var leadingFields: [String] {
+        var names: [String] = []
+        for step in steps {
+            guard case .field(let name) = step else { break }
+            names.append(name)
+        }
+        return names
+    }
+
     public func first(in json: JSON) -> JSON? {
         var matches: [JSON] = [json]
         for step in steps {

@@ -8,8 +8,8 @@ public struct CacheEvent: Sendable {
     public let revision: Int64
     public var old: CachedObject?
     public var new: CachedObject?
-    /// Set if several watches receive the event.
-    public var encodings: SharedEncodings?
+    /// Whether several watches receive the event.
+    public var isShared: Bool = false
 
     var byteCount: Int {
         let before: Int = old?.valueBytes ?? 0
@@ -34,20 +34,5 @@ public struct CachedList: Sendable {
 
     func sorted() -> CachedList {
         CachedList(objects: KeyOrder.sorted(objects), revision: revision)
-    }
-}
-
-/// What the watches of one event have made of it, so that each form is encoded about once.
-public final class SharedEncodings: Sendable {
-    private let forms: Locked<[(form: Int, bytes: Bytes)]> = Locked([])
-
-    /// `form` must identify all that the result of `encode` depends on.
-    public func bytes<Failure>(form: Int, _ encode: () throws(Failure) -> Bytes) throws(Failure)
-        -> Bytes
-    {
-        if let known = forms.withLock({ $0.first { $0.form == form } }) { return known.bytes }
-        let bytes: Bytes = try encode()
-        forms.withLock { $0.append((form, bytes)) }
-        return bytes
     }
 }

@@ -120,21 +120,10 @@ public final class CachedObject: Sendable, Hashable {
         body?.protobufBytes.store(Int32(exactly: protobufBytes) ?? 0, ordering: .relaxed)
     }
 
-    /// Appends the object as clients get it, without the members in `prefix`. Returns false, and
-    /// adds nothing, unless it is valid and begins with those. Its checksum is not verified again.
-    public func appendWire(without prefix: Bytes = [], to out: inout Bytes) -> Bool {
-        guard isValid, let value: Bytes = body?.value else { return false }
-        let first: Int = StoredValue.headerBytes + 1
-        let splice: Int = StoredValue.splicePoint(inHeader: value)
-        guard first + prefix.count <= splice, value[first - 1] == UInt8(ascii: "{"),
-            value.matchLength(at: first, prefix, at: 0) == prefix.count
-        else { return false }
-        out.append(UInt8(ascii: "{"))
-        out.append(value, first + prefix.count..<splice)
-        StoredValue.appendVersion(revision, isLast: value[splice] == UInt8(ascii: "}"), to: &out)
-        out.append(value, splice..<value.count)
-        return true
-    }
+    /// Nil unless this is a pod in one of the usual phases.
+    public var phase: IndexedPhase? { body?.fields.phase }
+    /// That of the stored value, if this is valid.
+    package var checksum: UInt32 { body?.fields.checksum ?? 0 }
 
     /// Nil if the value is not an object.
     public var object: Object? {

@@ -149,7 +149,7 @@ struct FeedState: Sendable {
             cached.version = version
             let watches: [Inbox] = cached.inboxes(for: event)
             var watched: CacheEvent = event
-            if watches.count > 1 { watched.encodings = SharedEncodings() }
+            watched.isShared = watches.count > 1
             for inbox in watches where event.revision > inbox.position {
                 if inbox.events.isEmpty { woken.append(inbox.wakeup) }
                 let isFirst: Bool = (inbox.events.last?.revision ?? 0) <= revision

@@ -14,9 +14,15 @@ extension ObjectCache {
         }
     }
 
-    /// Whether the kind is loaded and follows the store. Asking does not load it.
-    public func isFollowing(_ kind: ResourceKind) -> Bool {
-        feed(kind).withState { $0.isLive && $0.kinds[kind]?.isLoaded == true }
+    /// The number of objects in one namespace or (nil) in all. Nil unless the kind is loaded and
+    /// follows the store. Asking does not load it.
+    public func followedCount(_ kind: ResourceKind, namespace: String?) -> Int? {
+        feed(kind).withState { state in
+            guard state.isLive, let cached = state.kinds[kind], cached.isLoaded else { return nil }
+            guard let namespace else { return cached.table.count }
+            cached.table.register(.namespace)
+            return cached.table.count(.namespace, namespace)
+        }
     }
 
     /// Nil also if the kind is not loaded yet.

@@ -15,6 +15,8 @@ struct IndexedFields: Sendable {
     var nodeName: String = ""
     var labels: JSON?
     var owners: Owners = Owners()
+    var checksum: UInt32 = 0
+    var phase: IndexedPhase?
 }
 
 /// Makes the bodies of one kind's objects, which share what they have in common.
@@ -53,13 +55,8 @@ package struct ObjectPacker: Sendable {
         let scanner = JSONScanner(bytes: stored.value)
         let (end, managers): (Int, Int?) = scan(
             scanner, at: stored.splicePoint - 1, previous, into: &fields)
-        if kind == .pod,
-            let spec: Int = scanner.member("spec", at: end + 1)
-                ?? scanner.member("spec", at: StoredValue.headerBytes),
-            let node: Int = scanner.member("nodeName", at: spec)
-        {
-            fields.nodeName = scanner.value(at: node)?.stringValue ?? ""
-        }
+        fields.checksum = StoredValue.checksum(inHeader: stored.value)
+        if kind == .pod { Self.scanPod(scanner, after: end, into: &fields) }
         // A template outlives its object, which a Secret must not. The catalog of custom kinds
         // holds the whole values of definitions anyway.
         guard count > threshold, Template.sizes.contains(size), kind != .secret,
@@ -74,6 +71,27 @@ package struct ObjectPacker: Sendable {
         let whole = ObjectBody(stored.value, size: size, fields: fields, documents: documents)
         templates.add(whole, family: family)
         return whole
+    }
+
+    private static func scanPod(
+        _ scanner: JSONScanner, after end: Int, into fields: inout IndexedFields
+    ) {
+        var position: Int = end
+        // One pass over each part, since the status follows the spec.
+        func text(_ part: String, _ field: String) -> String {
+            guard
+                let start: Int = scanner.member(part, at: position + 1)
+                    ?? scanner.member(part, at: StoredValue.headerBytes)
+            else { return "" }
+            var found: String?
+            position = scanner.members(at: start) { key, value in
+                if scanner.isKey(key, field) { found = scanner.value(at: value)?.stringValue }
+                return found == nil || part == "spec"
+            }
+            return found ?? ""
+        }
+        fields.nodeName = text("spec", "nodeName")
+        fields.phase = IndexedPhase(rawValue: text("status", "phase"))
     }
 
     /// A hash of the first manager's set of fields, which names keys but no values.

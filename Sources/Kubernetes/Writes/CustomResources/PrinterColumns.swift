@@ -26,6 +26,7 @@ extension TablePrinter {
             }
             return [name] + cells
         }
+        self = reading(paths.compactMap { $0?.leadingFields })
     }
 
     private static func cell(_ value: JSON, type: String, now: WallTime) -> JSON {

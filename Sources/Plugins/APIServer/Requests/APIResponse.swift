@@ -15,6 +15,8 @@ struct APIResponse: Sendable {
     var remainder: ListRemainder.Indirect?
     /// Whether `stream` returns only when the client has taken a long body.
     var isPaced: Bool = false
+    /// Whether `stream` uses gzip.
+    var isCompressed: Bool = false
     /// Each goes out as a `Warning` header, which kubectl prints.
     var warnings: [String] = []
     /// The key of the object that the request has created.
@@ -29,7 +31,6 @@ struct APIResponse: Sendable {
         ])
     /// Clients and proxies refuse responses with large headers.
     private static let warningBytesMax: Int = 4096
-    private static let partBytes: Int = 256 << 10
     private static let deprecations: [ResourceKind: String] = [
         .componentStatus: "v1 ComponentStatus is deprecated in v1.19+",
         .endpoints: "v1 Endpoints is deprecated in v1.33+; use discovery.k8s.io/v1 EndpointSlice",
@@ -107,7 +108,9 @@ struct APIResponse: Sendable {
     }
 
     /// Whether sending it never waits.
-    var isOnePiece: Bool { remainder == nil && !isPaced }
+    var isOnePiece: Bool {
+        remainder == nil && !isCompressed && !(isPaced && body.count > Self.partBytes)
+    }
 
     /// Whether it has only a status and a body, which is in the form that the client asked for.
     var isBare: Bool {
@@ -121,50 +124,6 @@ struct APIResponse: Sendable {
         }
         stream.respond(
             status: status, headers: headers, body: body.isEmpty ? nil : ByteBuffer(bytes: body))
-    }
-
-    /// Also sends the remainder, as fast as the client reads it.
-    func stream(to writer: HTTPResponseWriter) async throws(APIError) {
-        if isPaced, body.count > Self.partBytes { return await sendInParts(to: writer) }
-        guard let remainder else { return send(to: writer) }
-        try await withTaskExecutorPreference(offLoop()) { () async throws(APIError) in
-            try await stream(remainder.value, to: writer)
-        }
-    }
-
-    private func sendInParts(to writer: HTTPResponseWriter) async {
-        writer.start(status: status, headers: allHeaders)
-        for start in stride(from: 0, to: body.count, by: Self.partBytes) {
-            do {
-                try await writer.write(Bytes(body[start...].prefix(Self.partBytes)))
-            } catch {
-                return writer.abort()
-            }
-        }
-        writer.finish()
-    }
-
-    /// Moves the remainder into the body.
-    mutating func gather() async throws(APIError) {
-        var rest: ListRemainder? = remainder.take()?.value
-        while let part: Bytes = try await rest?.next() { body += part }
-    }
-
-    private func stream(_ unsent: ListRemainder, to writer: HTTPResponseWriter)
-        async throws(APIError)
-    {
-        var rest: ListRemainder = unsent
-        writer.start(status: status, headers: allHeaders)
-        var part: Bytes? = body
-        while let bytes: Bytes = part {
-            do {
-                try await writer.write(bytes)
-            } catch {
-                return writer.abort()
-            }
-            part = try await rest.next()
-        }
-        writer.finish()
     }
 
     var allHeaders: HTTPHeaders {

@@ -1,45 +1,77 @@
+import Basics
 import ObjectCache
 import Objects
+import Store
 
 /// The items of a list, a batch at a time and all at one revision. A copy repeats them.
 struct ListCursor: Sendable {
-    static let batchItems: Int = 128
+    /// Of stored values. The last item of a batch may go beyond it.
+    private static let batchBytes: Int = 512 << 10
+    /// What a list keeps of a first pass over its items. It reads or encodes the rest again.
+    static let heldBytesMax: Int = 2 << 20
 
     let service: ResourceService
     let selection: Selection
     let options: ResourceVersionOptions
-    /// The sources, in the order in which they are used.
+    let representer: Representer
+    /// The sources, in the order in which they are used. The first is in the served version.
     var read: ArraySlice<StoredItem> = []
     var cached: ArraySlice<CachedObject> = []
-    var storePosition: ContinueToken?
+    var fetched: ArraySlice<KeyValue> = []
+    var unfetched: RangePages?
 
-    var isAtEnd: Bool { read.isEmpty && cached.isEmpty && storePosition == nil }
+    init(_ service: ResourceService, _ context: RequestContext, isWatch: Bool) throws(APIError) {
+        self.service = service
+        selection = try Selection(context)
+        options = try ResourceVersionOptions(context.query, isWatch: isWatch)
+        representer = Representer(
+            context.kind, as: context.representation, cache: service.representations, for: .list)
+    }
 
-    /// What `next` would take from the cache; empty if it would use another source.
-    var nextCached: ArraySlice<CachedObject> { read.isEmpty ? cached.prefix(Self.batchItems) : [] }
+    var isAtEnd: Bool {
+        read.isEmpty && cached.isEmpty && fetched.isEmpty && unfetched?.request == nil
+    }
 
-    /// May be empty before the end.
-    mutating func next() async throws(APIError) -> [StoredItem] {
-        var items: [StoredItem] = []
-        if !read.isEmpty {
-            items = Array(read.prefix(Self.batchItems))
-            read.removeFirst(items.count)
-        } else if !cached.isEmpty {
-            for object in cached.prefix(Self.batchItems) {
-                items.append(try StoredItem(kind: selection.kind, keyValue: object.keyValue))
-            }
-            cached.removeFirst(items.count)
-        } else if let token: ContinueToken = storePosition {
-            let page: ResourceService.Page = try await service.collect(
-                selection, options, limit: Int64(Self.batchItems), token: token)
-            (items, storePosition) = (page.items, page.next)
+    /// Whether encoding the rest could hold up an event loop.
+    var isLong: Bool {
+        unfetched != nil || !read.isEmpty || cached.count + fetched.count > 16
+            || cached.contains { $0.valueBytes > 32 << 10 }
+            || fetched.contains { $0.value.count > 32 << 10 }
+    }
+
+    /// Items in the served version. May be empty before the end.
+    mutating func next() async throws(APIError) -> [ReadItem] {
+        if !read.isEmpty { return Self.take(&read) { $0.stored.value.count }.map(ReadItem.init) }
+        if cached.isEmpty, fetched.isEmpty, let request: RangeRequest = unfetched?.request {
+            let response = try await service.firstRange(request, options, isPinned: true)
+            fetched = response.keyValues.filter(selection.matches)[...]
+            unfetched?.advance(past: response)
         }
-        return items
+        let items: [ReadItem] =
+            cached.isEmpty
+            ? Self.take(&fetched) { $0.value.count }.map(ReadItem.init)
+            : Self.take(&cached) { $0.valueBytes }.map(ReadItem.init)
+        return try await selection.presented(items, by: representer)
     }
 
     mutating func all() async throws(APIError) -> [StoredItem] {
         var items: [StoredItem] = []
-        while !isAtEnd { items += try await next() }
+        while !isAtEnd {
+            for item in try await next() { items.append(try item.stored(as: selection.kind)) }
+        }
         return items
+    }
+
+    private static func take<Item>(_ items: inout ArraySlice<Item>, size: (Item) -> Int)
+        -> ArraySlice<Item>
+    {
+        var bytes: Int = 0
+        let batch: ArraySlice<Item> = items.prefix { item in
+            defer { bytes += size(item) }
+            return bytes < batchBytes
+        }
+        // An empty slice would keep its whole array alive.
+        items = batch.count == items.count ? [] : items.dropFirst(batch.count)
+        return batch
     }
 }

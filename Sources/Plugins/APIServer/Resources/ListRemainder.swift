@@ -5,35 +5,27 @@ import Objects
 
 /// The unsent part of a long list, which is encoded as the client reads it.
 struct ListRemainder: Sendable {
-    /// Protobuf states a list's length first. Items beyond this size are encoded twice, not held.
-    private static let heldBytesMax: Int = 8 << 20
-
-    private let representation: Representation
     private var cursor: ListCursor
-    /// The list without items.
-    private let shell: JSON
-    private var held: [Bytes] = []
+    /// The encoded items that precede the cursor's, the next one last.
+    private var elements: [Bytes] = []
+    /// How much of the next element has been sent.
+    private var offset: Int = 0
     private var hasItems: Bool = false
-    private var end: Bytes?
-    private var stencils: ListStencils = ListStencils()
+    /// Of the length that a protobuf list has stated.
+    private var bytesLeft: Int = 0
+    private var isAtEnd: Bool = false
 
-    /// The start of a list in JSON or protobuf. A short list is complete.
-    static func response(
-        _ cursor: ListCursor, as representation: Representation, metadata: JSON
-    ) async throws(APIError) -> APIResponse {
-        var rest = ListRemainder(cursor, representation, metadata)
-        var start: Bytes = []
-        if representation.media == .protobuf {
-            start = try await rest.measure()
-        } else {
-            start = rest.shell.bytes()
-            start.removeLast()
-            start += (representation.form == .table ? ",\"rows\":[" : ",\"items\":[").utf8
-            rest.end = Bytes("]}\n".utf8)
-        }
-        start += try await rest.next() ?? []
-        var response = APIResponse(body: start)
-        if rest.end != nil { response.remainder = Indirect(rest) }
+    private var wanted: Representation { cursor.representer.wanted }
+
+    /// The start of a list. A short list is complete.
+    static func response(_ cursor: ListCursor, metadata: JSON) async throws(APIError) -> APIResponse
+    {
+        var rest = ListRemainder(cursor)
+        let (wanted, kind): (Representation, ResourceKind) = (rest.wanted, cursor.selection.kind)
+        if wanted.media == .protobuf || kind.custom != nil { try await rest.lookAhead() }
+        let start: Bytes = try wanted.listStart(kind, metadata: metadata, itemBytes: rest.bytesLeft)
+        var response = APIResponse(body: try await rest.piece(after: start))
+        if !rest.isAtEnd { response.remainder = Indirect(rest) }
         return response
     }
 
@@ -44,138 +36,86 @@ struct ListRemainder: Sendable {
         init(_ value: ListRemainder) { self.value = value }
     }
 
-    private init(_ cursor: ListCursor, _ representation: Representation, _ metadata: JSON) {
-        self.cursor = cursor
-        self.representation = representation
-        shell = representation.emptyList(cursor.selection.kind, metadata: metadata)
+    private init(_ cursor: ListCursor) { self.cursor = cursor }
+
+    /// The next bytes of the response, about `APIResponse.partBytes` at most, or nil at its end.
+    mutating func next() async throws(APIError) -> Bytes? {
+        if isAtEnd { return nil }
+        var out: Bytes = []
+        out.reserveCapacity(APIResponse.partBytes + 16)
+        return try await piece(after: out)
     }
 
-    /// The next bytes of the response, or nil at its end.
-    mutating func next() async throws(APIError) -> Bytes? {
-        guard let last: Bytes = end else { return nil }
-        var out: Bytes = held.isEmpty ? try await encodeBatch() : held.removeFirst()
-        if held.isEmpty, cursor.isAtEnd {
-            out += last
-            end = nil
+    private mutating func piece(after start: consuming Bytes) async throws(APIError) -> Bytes {
+        var out: Bytes = start
+        let wanted: Representation = wanted
+        while out.count < APIResponse.partBytes {
+            if let element: Bytes = elements.last {
+                if offset == 0 {
+                    wanted.beginElement(size: element.count, isFirst: !hasItems, in: &out)
+                    bytesLeft -= ProtobufWriter.elementBytes(element.count)
+                    hasItems = true
+                }
+                let part = element[offset...].prefix(max(1, APIResponse.partBytes - out.count))
+                out += part
+                offset = part.endIndex == element.count ? 0 : part.endIndex
+                if offset == 0 { elements.removeLast() }
+            } else if !cursor.isAtEnd {
+                let items: [ReadItem] = try await cursor.next()
+                elements = try encode(items).reversed()
+            } else {
+                guard wanted.media != .protobuf || bytesLeft == 0 else {
+                    throw .internalError("the conversion webhook gave two results for one object")
+                }
+                out += wanted.listEnd(isEmpty: !hasItems)
+                isAtEnd = true
+                break
+            }
         }
         return out
     }
 
-    /// Returns what precedes the items of a protobuf list.
-    private mutating func measure() async throws(APIError) -> Bytes {
-        var ahead: ListRemainder = self
-        var size: Int = 0
+    /// Goes over all items before any is sent: protobuf states a list's length first, and a failed
+    /// conversion must become an error status, not a broken response.
+    private mutating func lookAhead() async throws(APIError) {
+        var ahead: ListCursor = cursor
         var isHolding: Bool = true
-        let list: ProtobufEncoder = try Representation.protobuf(shell)
-        while !ahead.cursor.isAtEnd {
-            if let known: Int = ahead.skipMeasuredBatch(of: list) {
-                size += known
+        while !ahead.isAtEnd {
+            if Task.isCancelled { throw .timeout("the list was cancelled") }
+            if notesSizes, ahead.read.isEmpty, let known: Int = ahead.cached.first?.protobufBytes {
+                ahead.cached.removeFirst()
+                bytesLeft += ProtobufWriter.elementBytes(known)
                 isHolding = false
                 continue
             }
-            let part: Bytes = try await ahead.encodeBatch()
-            size += part.count
-            guard isHolding, size <= Self.heldBytesMax else { continue }
-            held.append(part)
-            cursor = ahead.cursor
+            let items: [ReadItem] = try await ahead.next()
+            guard isHolding || wanted.media == .protobuf else { continue }
+            let batch: [Bytes] = try encode(items)
+            for element in batch { bytesLeft += ProtobufWriter.elementBytes(element.count) }
+            guard isHolding else { continue }
+            elements += batch
+            cursor = ahead
+            isHolding = bytesLeft < ListCursor.heldBytesMax
         }
-        stencils = ahead.stencils
-        let frame: (start: Bytes, end: Bytes) = list.frame(itemBytes: size)
-        end = frame.end
-        return frame.start
+        elements.reverse()
     }
 
-    /// The next objects, if they are cached in the form that the client wants.
-    private var nextCached: ArraySlice<CachedObject> {
+    /// A cached object remembers one size, so that what the cache of representations has no room
+    /// for is encoded twice only by its first list.
+    private var notesSizes: Bool {
         let kind: ResourceKind = cursor.selection.kind
-        let isAsStored: Bool =
-            representation.form == .full && kind.storageKind == kind && kind.custom == nil
-        return isAsStored ? cursor.nextCached : []
+        return wanted.media == .protobuf && wanted.form == .full && kind.storageKind === kind
     }
 
-    /// Returns the size of the next batch in protobuf, if each object's was noted by an earlier
-    /// list or comes from a stencil. Using that twice costs less than holding the result.
-    private mutating func skipMeasuredBatch(of list: ProtobufEncoder) -> Int? {
-        let objects: ArraySlice<CachedObject> = nextCached
-        var size: Int = 0
-        var item: Bytes = []
-        for object in objects {
-            if object.protobufBytes == nil, stencils.append(object, of: list, to: &item) {
-                object.note(protobufBytes: item.count)
-                item.removeAll(keepingCapacity: true)
+    private func encode(_ items: [ReadItem]) throws(APIError) -> [Bytes] {
+        let (representer, notesSizes): (Representer, Bool) = (cursor.representer, notesSizes)
+        let memo: TranscodingMemo? = representer.memo(count: items.count)
+        return try items.map { item throws(APIError) in
+            let element: Bytes = try representer.element(item, memo: memo)
+            if notesSizes, case .cached(let object) = item.source {
+                object.note(protobufBytes: element.count)
             }
-            guard let known: Int = object.protobufBytes else { return nil }
-            size += known
+            return element
         }
-        cursor.cached.removeFirst(objects.count)
-        return objects.isEmpty ? nil : size
-    }
-
-    private mutating func encodeBatch() async throws(APIError) -> Bytes {
-        let objects: ArraySlice<CachedObject> = nextCached
-        guard !objects.isEmpty, let direct: Bytes = try copy(objects) else {
-            return try encode(await cursor.next())
-        }
-        cursor.cached.removeFirst(objects.count)
-        hasItems = true
-        return direct
-    }
-
-    /// The same bytes as `encode` gives. Nil if one of the objects is irregular.
-    private mutating func copy(_ objects: ArraySlice<CachedObject>) throws(APIError) -> Bytes? {
-        var out: Bytes = []
-        out.reserveCapacity(objects.reduce(8) { $0 + $1.valueBytes + 24 })
-        guard representation.media == .protobuf else {
-            let kind: ResourceKind = cursor.selection.kind
-            let type = Bytes(#""kind":"\#(kind.kind)","apiVersion":"\#(kind.apiVersion)","#.utf8)
-            for object in objects {
-                if hasItems || !out.isEmpty { out.append(UInt8(ascii: ",")) }
-                guard object.appendWire(without: type, to: &out) else { return nil }
-            }
-            return out
-        }
-        let list: ProtobufEncoder = try Representation.protobuf(shell)
-        var memo = TranscodingMemo()
-        var text: Bytes = []
-        let listed: ListedItems = cursor.service.listedItems
-        for (object, known) in zip(objects, listed.find(objects)) {
-            if let known {
-                out += known
-                continue
-            }
-            let start: Int = out.count
-            if stencils.append(object, of: list, to: &out) {
-                object.note(protobufBytes: out.count - start)
-                continue
-            }
-            text.removeAll(keepingCapacity: true)
-            guard object.appendWire(to: &text), list.append(itemText: text, to: &out, memo: &memo)
-            else { return nil }
-            if object.protobufBytes != nil { listed.keep(out[start...], of: object) }
-            object.note(protobufBytes: out.count - start)
-        }
-        return out
-    }
-
-    private mutating func encode(_ items: [StoredItem]) throws(APIError) -> Bytes {
-        var out: Bytes = []
-        out.reserveCapacity(items.reduce(8) { $0 + $1.stored.value.count + 48 })
-        if representation.media == .protobuf {
-            let list: ProtobufEncoder = try Representation.protobuf(shell)
-            var memo = TranscodingMemo()
-            for item in items {
-                if let text: Bytes = representation.storedText(item),
-                    list.append(itemText: text, to: &out, memo: &memo)
-                {
-                    continue
-                }
-                out += list.encode(item: try representation.document(item))
-            }
-            return out
-        }
-        if hasItems, !items.isEmpty { out.append(UInt8(ascii: ",")) }
-        hasItems = hasItems || !items.isEmpty
-        try representation.appendElements(items, to: &out)
-        return out
     }
 }

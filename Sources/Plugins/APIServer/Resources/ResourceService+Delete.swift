@@ -57,7 +57,7 @@ extension ResourceService {
         }
         cursor.read = deleted[...]
         return try await respond(
-            cursor, as: context.representation,
+            cursor,
             metadata: ["resourceVersion": .string(String(page.revision))])
     }
 }

@@ -12,45 +12,26 @@ extension ResourceService {
         var metadata: JSON = ["resourceVersion": .string(String(page.revision))]
         if let next = page.next { metadata["continue"] = .string(next.text) }
         if let remaining = page.remaining { metadata["remainingItemCount"] = .integer(remaining) }
-        return try await respond(cursor, as: context.representation, metadata: metadata)
+        return try await respond(cursor, metadata: metadata)
     }
 
-    func respond(
-        _ cursor: ListCursor, as wanted: Representation, metadata: JSON
-    ) async throws(APIError) -> APIResponse {
-        let isLong: Bool =
-            cursor.storePosition != nil || cursor.read.count + cursor.cached.count > 16
-        return try await withTaskExecutorPreference(offLoop(if: isLong)) {
+    func respond(_ cursor: ListCursor, metadata: JSON) async throws(APIError) -> APIResponse {
+        try await withTaskExecutorPreference(offLoop(if: cursor.isLong)) {
             () async throws(APIError) in
-            guard wanted.media == .yaml else {
-                return try await ListRemainder.response(cursor, as: wanted, metadata: metadata)
-            }
-            var rest: ListCursor = cursor
-            let items: [StoredItem] = try await rest.all()
-            return APIResponse(
-                body: try wanted.list(cursor.selection.kind, items, metadata: metadata))
+            try await ListRemainder.response(cursor, metadata: metadata)
         }
     }
 
     struct Page {
         var revision: Int64
-        var items: [StoredItem]
         var next: ContinueToken?
         var remaining: Int64?
     }
 
     /// The page that a request asks for. Its items are in the cursor.
     func open(_ context: RequestContext) async throws(APIError) -> (Page, ListCursor) {
-        var cursor: ListCursor = ListCursor(
-            service: self, selection: try Selection(context),
-            options: try ResourceVersionOptions(context.query, isWatch: false))
-        var page: Page = try await storedPage(&cursor, context.query)
-        (cursor.read, page.items) = (page.items[...], [])
-        if context.kind.custom != nil {
-            // A failed conversion must become an error status, not a broken response.
-            let stored: [StoredItem] = try await cursor.all()
-            cursor.read = try await cursor.selection.presented(stored)[...]
-        }
+        var cursor = try ListCursor(self, context, isWatch: false)
+        let page: Page = try await storedPage(&cursor, context.query)
         return (page, cursor)
     }
 
@@ -77,37 +58,33 @@ extension ResourceService {
         if options.version == 0, token == nil { limit = 0 }
         if let token {
             guard !token.isExpired(now: .now()) else { throw token.expiry }
-        } else if selection.isSelective || limit == 0 && isCached(selection),
+        } else if selection.isSelective || isCached(selection, limit: limit),
             options.exactVersion(limit: limit) == nil,
             let list: CachedList = try await cachedList(selection, options)
         {
-            var page: Page = Page(revision: list.revision, items: [])
+            var page: Page = Page(revision: list.revision)
             cursor.cached = list.objects.prefix(limit > 0 ? Int(limit) : .max)
             if cursor.cached.count < list.objects.count, let last = cursor.cached.last {
-                page.next = selection.token(after: last.keyValue, at: list.revision)
+                page.next = selection.token(after: last.key, at: list.revision)
+                if selection.isEverything { page.remaining = Int64(list.objects.count) - limit }
             }
             return page
         }
         do throws(APIError) {
-            if limit > 0 {
-                return try await collect(selection, options, limit: limit, token: token)
-            }
-            // Reading in batches must not imply an exact version, as a client's limit does.
-            var batched: ResourceVersionOptions = options
-            batched.match = options.match ?? .notOlderThan
-            let first: Page = try await collect(
-                selection, batched, limit: Int64(ListCursor.batchItems), token: token)
-            cursor.storePosition = first.next
-            return Page(revision: first.revision, items: first.items)
+            return try await collect(&cursor, limit: limit, token: token)
         } catch {
             throw error.code == 410 ? token?.expiry ?? error : error
         }
     }
 
     /// Whether a whole collection is in memory already, where it costs less to read.
-    private func isCached(_ selection: Selection) -> Bool {
-        selection.isEverything && store.newestRevision != nil
-            && cache.isFollowing(selection.selector.kind)
+    /// The cache sorts all of it, which does not pay for a small part.
+    private func isCached(_ selection: Selection, limit: Int64) -> Bool {
+        let selector: ObjectSelector = selection.selector
+        guard selection.isEverything, store.newestRevision != nil,
+            let count: Int = cache.followedCount(selector.kind, namespace: selector.namespace)
+        else { return false }
+        return limit == 0 || count <= 8 * limit
     }
 
     /// The selected objects, or nil if the cache is behind the requested version.
@@ -129,13 +106,13 @@ extension ResourceService {
         }
     }
 
-    /// Reads ranges until `limit` objects are selected; all ranges are of one revision.
-    func collect(
-        _ selection: Selection, _ options: ResourceVersionOptions, limit: Int64,
-        token: ContinueToken?
-    ) async throws(APIError) -> Page {
+    /// Points the cursor at `limit` selected objects in the store, or with 0 at all of them.
+    func collect(_ cursor: inout ListCursor, limit: Int64, token: ContinueToken?)
+        async throws(APIError) -> Page
+    {
+        let (selection, options) = (cursor.selection, cursor.options)
         var request = RangeRequest(
-            token == nil ? selection.selector.range : selection.range, limit: limit)
+            token == nil ? selection.selector.range : selection.range)
         if let token {
             request.revision = max(0, token.revision)
             request.range.start = selection.range.start + token.start
@@ -146,27 +123,39 @@ extension ResourceService {
             request.revision = version
         }
         request.isSerializable = request.revision > 0 || options.version != nil
-        if limit > 0, !selection.isEverything { request.limit = max(limit, 500) }
-        var page = Page(revision: request.revision, items: [])
+        var first: RangeRequest = RangePages(request).request ?? request
+        if limit > 0, selection.isEverything {
+            // The keys tell where such a page ends, which the list states before its items.
+            (first.limit, first.bytesMax, first.keysOnly) = (limit, 0, limit > 4)
+        }
+        var response = try await firstRange(first, options, isPinned: first.revision > 0)
+        if request.revision == 0 { request.revision = response.revision }
+        request.isSerializable = true
+        var pages = RangePages(request)
+        if first.keysOnly, !response.keyValues.isEmpty { cursor.unfetched = pages }
+        var page = Page(revision: request.revision)
+        var (count, bytes): (Int64, Int) = (0, 0)
         while true {
-            let response = try await firstRange(request, options, isPinned: request.revision > 0)
-            if page.revision == 0 { page.revision = response.revision }
-            request.revision = page.revision
-            request.isSerializable = true
-            for (index, keyValue) in response.keyValues.enumerated() {
-                guard selection.matches(keyValue) else { continue }
-                page.items.append(try StoredItem(kind: selection.kind, keyValue: keyValue))
-                let isLast = index == response.keyValues.count - 1 && !response.more
-                if limit > 0, page.items.count == Int(limit), !isLast {
-                    page.next = selection.token(after: keyValue, at: page.revision)
-                    if selection.isEverything {
-                        page.remaining = response.count - Int64(index) - 1
-                    }
-                    return page
+            for (index, found) in response.keyValues.enumerated() where selection.matches(found) {
+                (count, bytes) = (count + 1, bytes + found.value.count)
+                if cursor.unfetched == nil { cursor.fetched.append(found) }
+                guard count == limit, response.more || index < response.keyValues.count - 1
+                else { continue }
+                page.next = selection.token(after: found.key, at: page.revision)
+                if selection.isEverything { page.remaining = response.count - Int64(index) - 1 }
+                if var rest: RangeRequest = cursor.unfetched?.request {
+                    rest.range.end = .before(found.key + [0])
+                    cursor.unfetched = RangePages(rest)
                 }
+                return page
             }
-            guard response.more, let last = response.keyValues.last else { return page }
-            request.range.start = last.key + [0]
+            pages.advance(past: response)
+            guard let next: RangeRequest = pages.request else { return page }
+            if cursor.unfetched == nil, limit == 0 || bytes > ListCursor.heldBytesMax {
+                cursor.unfetched = pages
+            }
+            if limit == 0 { return page }
+            response = try await firstRange(next, options, isPinned: true)
         }
     }
 

@@ -11,30 +11,26 @@ extension ResourceService {
 
     func watch(_ context: RequestContext, _ writer: HTTPResponseWriter) async throws(APIError) {
         let query: QueryParameters = context.query
-        let options = try ResourceVersionOptions(query, isWatch: true)
-        let selection = try Selection(context)
+        var initial = try ListCursor(self, context, isWatch: true)
+        let selection: Selection = initial.selection
         let deadline: MonotonicTime = .now().advanced(milliseconds: try timeout(query))
         let sendsBookmarks: Bool = query.flag("allowWatchBookmarks")
         let isStreamingList: Bool = query.flag("sendInitialEvents")
-        var start: Int64 = options.version ?? 0
-        var initial: [CachedObject] = []
+        var start: Int64 = initial.options.version ?? 0
         if isStreamingList || (start == 0 && !query.has("sendInitialEvents")) {
-            (initial, start) = try await initialState(selection, options)
+            start = try await selectInitialState(&initial)
         } else if start == 0 {
             start = try await range(RangeRequest(.key(selection.range.start))).revision
         }
         metrics.watchStarted()
         defer { metrics.watchEnded() }
         var session = WatchSession(
-            selection: selection, representation: context.representation, writer: writer)
+            selection: selection, representer: initial.representer, writer: writer)
         session.start()
         do {
-            try await withTaskExecutorPreference(offLoop(if: initial.count > 16)) {
-                for first in stride(from: 0, to: initial.count, by: 500) {
-                    try await session.sendInitial(initial[first...].prefix(500).map(\.keyValue))
-                }
+            try await withTaskExecutorPreference(offLoop(if: initial.isLong)) {
+                try await session.sendInitial(&initial)
             }
-            initial = []
             if isStreamingList { try await session.sendBookmark(start, endsInitial: true) }
             try await session.flush()
             try await follow(
@@ -58,21 +54,13 @@ extension ResourceService {
         return UInt64(seconds).saturatingMultiply(1000)
     }
 
-    /// From the cache, the bytes are shared among all clients that are starting a watch.
-    private func initialState(
-        _ selection: Selection, _ options: ResourceVersionOptions
-    ) async throws(APIError) -> ([CachedObject], Int64) {
-        var request = RangeRequest(selection.selector.range)
-        if request.range.end != .single,
-            let list: CachedList = try await cachedList(selection, options)
-        {
-            return (list.objects, list.revision)
-        }
-        request.isSerializable = options.version != nil
-        let response: RangeResponse = try await firstRange(request, options, isPinned: false)
-        let kind: ResourceKind = selection.selector.kind
-        let objects: [CachedObject] = response.keyValues.map { CachedObject($0, kind: kind) }
-        return (objects.filter(selection.selector.matches), response.revision)
+    /// Returns its revision. The cache's objects are shared by all clients that start a watch.
+    private func selectInitialState(_ cursor: inout ListCursor) async throws(APIError) -> Int64 {
+        guard cursor.selection.selector.range.end != .single,
+            let list: CachedList = try await cachedList(cursor.selection, cursor.options)
+        else { return try await collect(&cursor, limit: 0, token: nil).revision }
+        cursor.cached = list.objects[...]
+        return list.revision
     }
 
     private func follow(
@@ -119,7 +107,8 @@ extension ResourceService {
                     error.code == .compacted
                         ? .tooOld(asked: start, oldest: error.compactRevision) : APIError(error))
             }
-            try await withTaskExecutorPreference(offLoop(if: batch.events.count > 64)) {
+            let bytes: Int = batch.events.reduce(0) { $0 + (($1.new ?? $1.old)?.valueBytes ?? 0) }
+            try await withTaskExecutorPreference(offLoop(if: bytes > 256 << 10)) {
                 for event in batch.events { try await session.send(event) }
             }
             if batch.events.isEmpty, sendsBookmarks {

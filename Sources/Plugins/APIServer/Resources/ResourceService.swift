@@ -21,12 +21,12 @@ final class ResourceService: Sendable {
     let dynamicAdmission: DynamicAdmission
     let metrics: Metrics
     let tunnels: AgentTunnels
-    let listedItems: ListedItems = ListedItems()
+    let representations: RepresentationCache
 
     init(
         store: any Store, cache: ObjectCache, allocator: ServiceAllocator, pipeline: WritePipeline,
         access: AccessControl, dynamicAdmission: DynamicAdmission, metrics: Metrics,
-        tunnels: AgentTunnels
+        tunnels: AgentTunnels, representations: RepresentationCache
     ) {
         self.store = store
         self.cache = cache
@@ -36,6 +36,7 @@ final class ResourceService: Sendable {
         self.dynamicAdmission = dynamicAdmission
         self.metrics = metrics
         self.tunnels = tunnels
+        self.representations = representations
     }
 
     /// Tries of a write that loses against other writers before the client is told.
@@ -70,7 +71,8 @@ final class ResourceService: Sendable {
         var request = RangeRequest(.key(kind.key(namespace: namespace, name: name)))
         request.isSerializable = isSerializable
         guard let keyValue = try await range(request).keyValues.first else { return nil }
-        return try await StoredItem.presented([StoredItem(kind: kind, keyValue: keyValue)]).first
+        let representer = Representer(kind, as: .json, cache: representations, for: .get)
+        return try await representer.presented([ReadItem(keyValue)]).first?.stored(as: kind)
     }
 
     func readExisting(

@@ -1,4 +1,5 @@
 import Basics
+import Documents
 import Kinds
 import ObjectCache
 import Objects
@@ -13,7 +14,7 @@ struct Selection: Sendable {
     let selector: ObjectSelector
     let isEverything: Bool
     /// Fields of a custom resource, which exist only after conversion and defaulting.
-    let customFields: FieldSelector?
+    let customFields: (@Sendable (StoredValue) -> Bool)?
 
     init(_ context: RequestContext) throws(APIError) {
         let kind: ResourceKind = context.kind
@@ -46,12 +47,8 @@ struct Selection: Sendable {
         let name: String? = Self.takeEquality("metadata.name", from: &fields)
         let node: String? = kind == .pod ? Self.takeEquality("spec.nodeName", from: &fields) : nil
         var filter: (@Sendable (CachedObject) -> Bool)?
-        customFields = kind.custom == nil || fields.isEverything ? nil : fields
-        if !fields.isEverything, kind.custom == nil {
-            filter = { [fields] cached in
-                cached.object.map { fields.matches(object: $0.json) } ?? false
-            }
-        }
+        customFields = kind.custom == nil ? nil : Self.test(fields)
+        if !fields.isEverything, kind.custom == nil { filter = Self.filter(fields, kind) }
         selector = ObjectSelector(
             kind.storageKind, namespace: namespace, name: name, node: node,
             labels: labels, filter: filter)
@@ -71,10 +68,54 @@ struct Selection: Sendable {
         isEverything || selector.matches(CachedObject(keyValue, kind: selector.kind))
     }
 
-    func token(after last: KeyValue, at revision: Int64) -> ContinueToken {
+    /// Converts custom resources, and applies the field selector that needs the served version.
+    func presented(_ items: [ReadItem], by representer: Representer) async throws(APIError)
+        -> [ReadItem]
+    {
+        let all: [ReadItem] = try await representer.presented(items)
+        guard let customFields else { return all }
+        var selected: [ReadItem] = []
+        for item in all where customFields(try item.stored(as: kind).stored) {
+            selected.append(item)
+        }
+        return selected
+    }
+
+    func token(after key: Bytes, at revision: Int64) -> ContinueToken {
         ContinueToken(
-            revision: revision, start: Bytes(last.key[range.start.count...]) + [0],
+            revision: revision, start: Bytes(key[range.start.count...]) + [0],
             issued: WallTime.now().seconds)
+    }
+
+    /// Parses only the fields that the selector names. Nil if it names none.
+    private static func test(_ fields: FieldSelector) -> (@Sendable (StoredValue) -> Bool)? {
+        guard !fields.isEverything else { return nil }
+        let excerpt: Excerpt = fields.excerpt
+        return { (try? JSON.parse(excerpt.text(of: $0))).map(fields.matches(object:)) ?? false }
+    }
+
+    private static func filter(_ fields: FieldSelector, _ kind: ResourceKind)
+        -> @Sendable (CachedObject) -> Bool
+    {
+        var indexed: [@Sendable (CachedObject) -> Bool] = []
+        var others = FieldSelector()
+        for term in fields.requirements {
+            let (value, isEqual): (String, Bool) = (term.value, term.isEqual)
+            switch term.field {
+            case "metadata.name": indexed.append { ($0.name == value) == isEqual }
+            case "metadata.namespace": indexed.append { ($0.namespace == value) == isEqual }
+            case "spec.nodeName" where kind == .pod:
+                indexed.append { ($0.nodeName == value) == isEqual }
+            case "status.phase" where kind == .pod:
+                guard let phase = IndexedPhase(rawValue: value) else { fallthrough }
+                indexed.append { ($0.phase == phase) == isEqual }
+            default: others.requirements.append(term)
+            }
+        }
+        return { [indexed, rest = test(others)] object in
+            object.isValid && indexed.allSatisfy { $0(object) }
+                && rest?(StoredValue(verified: object.keyValue.value)) != false
+        }
     }
 
     private static func takeEquality(_ field: String, from fields: inout FieldSelector) -> String? {

@@ -1,4 +1,5 @@
 import Basics
+import Documents
 import Objects
 import Store
 
@@ -23,13 +24,17 @@ struct StoredItem: Sendable {
         }
     }
 
+    init(kind: ResourceKind, stored: StoredValue, revision: Int64) {
+        (self.kind, self.stored, self.revision) = (kind, stored, revision)
+    }
+
     /// The object as clients get it; what is not stored (a dry run) has no resource version.
-    func appendWire(to out: inout Bytes) {
-        if revision > 0 {
-            stored.appendWire(to: &out, revision: revision)
-        } else {
-            out += stored.body
-        }
+    func document() throws(APIError) -> JSON { kind.fromStorage(try object().wireJSON) }
+
+    /// The same as JSON text, which is copied if the object is stored in the served version.
+    func text() throws(APIError) -> Bytes {
+        guard kind.storageKind === kind else { return try document().bytes() }
+        return revision > 0 ? stored.wireBytes(revision: revision) : Bytes(stored.body)
     }
 
     /// In the stored version, which may differ from `kind`.

@@ -48,6 +48,8 @@ public final class APIServer: Sendable {
         public var isOutOfService: @Sendable () -> Bool = { false }
         /// One line for the server's log.
         public var log: Logger = .silent
+        /// Tests give one of another size.
+        package var representations: RepresentationCache?
 
         package var disabledAdmission: Set<AdmissionSwitch> = []
         /// If false, no plan has a caller, so each request is checked anew. Tests compare the two.
@@ -114,7 +116,7 @@ public final class APIServer: Sendable {
             pipeline: pipeline,
             access: access, dynamicAdmission: extensions,
             metrics: metrics,
-            tunnels: tunnels)
+            tunnels: tunnels, representations: options.representations ?? RepresentationCache())
         customKinds = CustomKindCatalog(cache: cache, backends: backends, log: options.log)
         health = HealthChecks(store: store)
         documents = Documents()

@@ -66,7 +66,7 @@ extension Exchange {
                     guard let found: KeyValue = read.keyValues.first else {
                         throw APIError.notFound(target.kind, info.name)
                     }
-                    item = try StoredItem(kind: target.kind, keyValue: found)
+                    item = ReadItem(found)
                     proceed()
                 } catch {
                     proceed(after: error)
@@ -97,18 +97,25 @@ extension Exchange {
 
     func present() throws(APIError) -> Step {
         guard let item, let target else { return .next }
-        if target.kind.custom?.isCurrent(item.stored, revision: item.revision) == false {
+        if try target.kind.custom?.isCurrent(
+            item.stored(as: target.kind).stored, revision: item.revision) == false
+        {
             return .wait
         }
-        response = APIResponse(body: try target.representation.body(item))
+        response = APIResponse(body: try representer(target).body(item))
         return .next
     }
 
     func waitForConversion() async throws(APIError) {
         guard let item, let target else { return }
-        response = try await withTaskExecutorPreference(offLoop()) { () async throws(APIError) in
-            APIResponse(body: try target.representation.body(await StoredItem.presented([item])[0]))
-        }
+        let representer: Representer = representer(target)
+        response = APIResponse(body: try representer.body(await representer.presented([item])[0]))
+    }
+
+    private func representer(_ target: ResourceTarget) -> Representer {
+        Representer(
+            target.kind, as: target.representation, cache: server.service.representations, for: .get
+        )
     }
 
     func limitList() throws(APIError) -> Step {
@@ -150,6 +157,7 @@ extension Exchange {
     }
 
     func send() -> Step {
+        if plan.isOwnResource { response?.compressIfLarge(for: request.head.headers) }
         guard let response else {
             if usedWriter?.hasStarted == true {
                 usedWriter?.finish()

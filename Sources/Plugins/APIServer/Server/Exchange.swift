@@ -50,7 +50,7 @@ final class Exchange: HTTPRequestReceiver, @unchecked Sendable {
     var turn: TenantTurns.Turn?
     var target: ResourceTarget?
     /// What a get has read.
-    var item: StoredItem?
+    var item: ReadItem?
     /// Nil after a stream.
     var response: APIResponse?
     var failure: APIError?

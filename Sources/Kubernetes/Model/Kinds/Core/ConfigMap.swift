@@ -49,5 +49,5 @@ extension TablePrinter {
             name(object), .integer(count(object["data"]) + count(object["binaryData"])),
             age(object, now),
         ]
-    }
+    }.reading([keys(of: "data"), keys(of: "binaryData")])
 }

@@ -63,5 +63,5 @@ extension TablePrinter {
             name(object), text(object["type"]?.stringValue), .integer(count(object["data"])),
             age(object, now),
         ]
-    }
+    }.reading([["type"], keys(of: "data")])
 }

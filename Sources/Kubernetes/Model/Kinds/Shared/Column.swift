@@ -54,7 +54,7 @@ extension TablePrinter {
         self.init(columns.map(\.definition)) { json, now in columns.map { $0.cell(json, now) } }
     }
 
-    static let nameAndAge: TablePrinter = TablePrinter([Column<JSON>.name, .age])
+    static let nameAndAge: TablePrinter = TablePrinter([Column<JSON>.name, .age]).reading([])
 }
 
 extension [String] {

@@ -37,6 +37,9 @@ extension TablePrinter {
         }
     }
 
+    /// The path for an excerpt with the keys of a map of strings, and none of its values.
+    static func keys(of field: String) -> [String] { [field, "*", "*"] }
+
     static func containers(_ object: JSON) -> [JSON] {
         let list = object["spec"]?["template"]?["spec"]?["containers"]?.arrayValue ?? []
         let names = list.map { $0["name"]?.stringValue ?? "" }.joined(separator: ",")

@@ -1,3 +1,5 @@
+import Glibc
+
 /// A position in compact JSON text, which moves over values without parsing them. It never reads
 /// outside of the text, and stays at its end after `fail`.
 @safe struct CompactJSONCursor {
@@ -60,6 +62,27 @@
         return nil
     }
 
+    /// Inside a string, passes and returns the text up to its end or its next escape.
+    @inline(__always) mutating func plainText() -> UnsafeBufferPointer<UInt8> {
+        let start: Int = position
+        position = endOfPlainText(start)
+        return unsafe text(from: start)
+    }
+
+    /// Passes an escape that configuration files are full of, and returns its byte.
+    mutating func commonEscape() -> UInt8? {
+        guard skip("\\") else { return nil }
+        if skip("n") { return 0x0a }
+        if skip("\"") { return 0x22 }
+        if skip("\\") { return 0x5c }
+        if skip("t") { return 0x09 }
+        if skip("r") { return 0x0d }
+        guard skip("u"), skip("0"), skip("0") else { return nil }
+        if skip("2") { return skip("6") ? 0x26 : nil }
+        guard skip("3") else { return nil }
+        return skip("c") ? 0x3c : skip("e") ? 0x3e : nil
+    }
+
     mutating func skipValue() {
         let first: UInt8 = next
         if Self.isLiteral(first) {
@@ -102,11 +125,27 @@
             let found: UInt64 = (quotes | backslashes) & ~word & 0x8080_8080_8080_8080
             if found != 0 { return index &+ found.trailingZeroBitCount &>> 3 }
             index &+= 8
+            if index &- start == 128 { return endOfLongText(index) }
         }
         while index < raw.count, unsafe raw[index] != 0x22, unsafe raw[index] != 0x5c {
             index &+= 1
         }
         return index
+    }
+
+    /// Searches a window at a time, so that many escapes do not make the search quadratic.
+    @inline(never) private func endOfLongText(_ start: Int) -> Int {
+        guard let base = unsafe UnsafeRawPointer(text.baseAddress) else { return start }
+        for first in stride(from: start, to: unsafe text.count, by: 4096) {
+            let limit: Int = unsafe min(first + 4096, text.count)
+            var end: Int = limit
+            for byte: Int32 in [0x22, 0x5c] {
+                guard let found = unsafe memchr(base + first, byte, end - first) else { continue }
+                end = unsafe UnsafeRawPointer(found) - base
+            }
+            if end < limit { return end }
+        }
+        return unsafe text.count
     }
 
     @inline(__always) private static func isLiteral(_ byte: UInt8) -> Bool {

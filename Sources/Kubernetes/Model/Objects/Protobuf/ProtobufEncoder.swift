@@ -5,99 +5,48 @@ public import Documents
 public struct ProtobufEncoder {
     private let apiVersion: String
     private let kind: String
-    private let message: SchemaMessage
-    /// The field of a list's items.
-    private var items: (number: Int, message: Int)?
-    private var content: ProtobufWriter = ProtobufWriter()
+    /// The object without its envelope.
+    public let message: Bytes
 
     /// Encodes an object by its `apiVersion` and `kind`. nil if that kind has no protobuf form.
     public init?(_ json: JSON) {
         apiVersion = json["apiVersion"]?.stringValue ?? ""
         kind = json["kind"]?.stringValue ?? ""
         guard let found = Schema.message(apiVersion: apiVersion, kind: kind) else { return nil }
-        message = found
-        if let field = found.property("items"), case .message(let index) = field.type {
-            items = (field.number, index)
-        }
-        content.fields(json, found)
+        var writer = ProtobufWriter()
+        writer.fields(json, found)
+        message = writer.bytes
     }
 
     /// The same for the compact text of an object, but much faster. Nil if the text must be parsed.
     public init?(text: Bytes, kind: ResourceKind) {
-        var bytes: Bytes = []
-        guard let index: Int = Schema.indexByName[kind.message],
-            ProtobufTranscoder.append(text, message: index, to: &bytes)
-        else { return nil }
-        apiVersion = kind.apiVersion
-        self.kind = kind.kind
-        message = Schema.messages[index]
-        content = ProtobufWriter(continuing: bytes)
+        guard let bytes: Bytes = Self.transcode(text, as: kind.message) else { return nil }
+        (apiVersion, self.kind, message) = (kind.apiVersion, kind.kind, bytes)
     }
 
-    /// Like `encode(item:)`. Nil if the text must be parsed.
-    public func encode(itemText: Bytes) -> Bytes? {
-        var out: Bytes = []
-        guard let (number, index) = items,
-            ProtobufTranscoder.append(itemText, message: index, number: number, to: &out)
-        else { return nil }
-        return out
-    }
-
-    /// The same, appended to `out`. Returns false, and adds nothing, in place of nil.
-    public func append(itemText: Bytes, to out: inout Bytes, memo: inout TranscodingMemo) -> Bool {
-        guard let items else { return false }
-        return ProtobufTranscoder.append(
-            itemText, message: items.message, number: items.number, to: &out, memo: memo.table)
-    }
-
-    /// A stencil for the items of this list that resemble one. Nil if the text is irregular.
-    public func stencil(itemText: Bytes) -> ProtobufStencil? {
-        items.flatMap { ProtobufStencil(itemText, message: $0.message, number: $0.number) }
-    }
-
-    /// One item of this list, to send inside `frame`.
-    public func encode(item: JSON) -> Bytes {
-        var writer = ProtobufWriter()
-        if let field = message.property("items") { writer.value(field.number, item, field.type) }
-        return writer.bytes
+    /// Compact text as the message with this full name. Nil if the text must be parsed.
+    public static func transcode(_ text: Bytes, as name: String, memo: TranscodingMemo? = nil)
+        -> Bytes?
+    {
+        guard let index: Int = Schema.indexByName[name] else { return nil }
+        return withExtendedLifetime(memo) {
+            ProtobufTranscoder.transcode(text, message: index, memo: memo?.table)
+        }
     }
 
     /// What precedes and follows the encoded items of this list.
     public func frame(itemBytes: Int) -> (start: Bytes, end: Bytes) {
-        var start = ProtobufWriter(bytes: ProtobufEnvelope.magic)
-        start.message(1) {
-            $0.string(1, apiVersion)
-            $0.string(2, kind)
-        }
-        start.beginElement(2, count: content.count + itemBytes)
-        var end = ProtobufWriter()
-        end.string(3, "")
-        end.string(4, "")
-        return (start.bytes + content.bytes, end.bytes)
+        let start: Bytes = ProtobufEnvelope.start(
+            apiVersion: apiVersion, kind: kind, size: message.count + itemBytes)
+        return (start + message, ProtobufEnvelope.end)
     }
 
     /// The object in its envelope.
-    public var bytes: Bytes {
-        var writer = ProtobufWriter(bytes: ProtobufEnvelope.magic, reserving: content.count + 128)
-        writer.message(1) {
-            $0.string(1, apiVersion)
-            $0.string(2, kind)
-        }
-        writer.data(2, content.bytes)
-        writer.string(3, "")
-        writer.string(4, "")
-        return writer.bytes
-    }
+    public var bytes: Bytes { ProtobufEnvelope.wrap(message, apiVersion: apiVersion, kind: kind) }
 
-    /// Appends the object as a frame of a watch: a big-endian length and a `WatchEvent`.
+    /// Appends the object as a frame of a watch.
     public func appendEvent(_ type: String, to out: inout Bytes) {
-        var event = ProtobufWriter(reserving: content.count + 160)
-        event.string(1, type)
-        event.message(2) { $0.data(1, bytes) }
-        for shift in [24, 16, 8, 0] {
-            out.append(UInt8(truncatingIfNeeded: event.bytes.count >> shift))
-        }
-        out += event.bytes
+        ProtobufEnvelope.appendEvent(type, message, apiVersion: apiVersion, kind: kind, to: &out)
     }
 }
 

@@ -9,40 +9,26 @@ import Documents
 
     private let plan: TranscodingPlan = .shared
     private let memo: TranscodingMemo.Table?
-    var cursor: CompactJSONCursor
+    private var cursor: CompactJSONCursor
     private let out: UnsafeMutablePointer<UInt8>
     private let capacity: Int
-    private(set) var count: Int = 0
+    private var count: Int = 0
     private var depth: Int = 0
 
-    /// Encodes an object as the message with an index, on its own or as the field with a number.
-    /// Returns false, and adds nothing, if the text is not as the JSON writer makes it.
-    static func append(
-        _ text: Bytes, message: Int, number: Int? = nil, to bytes: inout Bytes,
-        memo: TranscodingMemo.Table? = nil
-    ) -> Bool {
-        guard text.first == UInt8(ascii: "{"), text.count < 1 << 28 else { return false }
+    /// Encodes an object as the message with an index. Nil if the text is not as the JSON writer
+    /// makes it.
+    static func transcode(_ text: Bytes, message: Int, memo: TranscodingMemo.Table?) -> Bytes? {
+        guard text.first == UInt8(ascii: "{"), text.count < 1 << 28 else { return nil }
         // Protobuf is nearly always shorter. The rest is room for putting fields in order.
-        return run(over: text, capacity: 3 * text.count + 256, to: &bytes, memo: memo) { run in
-            if let number { run.value(number, .message(message)) } else { run.fields(message) }
-            if !run.cursor.isAtEnd { run.cursor.fail() }
-        }
-    }
-
-    /// Appends what `body` writes. Returns false, and adds nothing, if the cursor has failed.
-    @inline(__always) static func run(
-        over text: Bytes, capacity: Int, to bytes: inout Bytes, memo: TranscodingMemo.Table? = nil,
-        _ body: (inout ProtobufTranscoder) -> Void
-    ) -> Bool {
+        let capacity: Int = 3 * text.count + 256
         let out = UnsafeMutablePointer<UInt8>.allocate(capacity: capacity)
         defer { unsafe out.deallocate() }
         return unsafe text.withUnsafeBufferPointer { text in
             var run = unsafe ProtobufTranscoder(
                 cursor: CompactJSONCursor(text), out: out, capacity: capacity, memo: memo)
-            body(&run)
-            guard !run.cursor.hasFailed else { return false }
-            unsafe bytes += UnsafeBufferPointer(start: out, count: run.count)
-            return true
+            run.fields(message)
+            guard run.cursor.isAtEnd, !run.cursor.hasFailed else { return nil }
+            return unsafe Bytes(UnsafeBufferPointer(start: out, count: run.count))
         }
     }
 
@@ -101,7 +87,7 @@ import Documents
         depth &-= 1
     }
 
-    mutating func member(_ field: TranscodingPlan.Field) {
+    private mutating func member(_ field: TranscodingPlan.Field) {
         let number = Int(field.number)
         switch field.cardinality {
         case .single: value(number, field.type, place: Int(field.name))
@@ -153,6 +139,12 @@ import Documents
         switch type {
         case .string:
             if let text = unsafe cursor.plainString() { return unsafe put(number, text) }
+            if putEscaped(number) { return }
+        case .bytes:
+            if let text = unsafe cursor.plainString(), unsafe put(number, base64: text) { return }
+            cursor.position = start
+        case .intOrString:
+            if putIntOrString(number) { return }
         case .int32, .int64:
             if let integer: Int64 = cursor.naturalNumber() { return put(number, integer) }
         case .bool:
@@ -231,25 +223,49 @@ import Documents
         count &+= text.count
     }
 
-    @inline(__always) mutating func copy(_ bytes: UnsafeBufferPointer<UInt8>) {
-        guard hasRoom(bytes.count), let base = bytes.baseAddress else { return }
-        unsafe (out + count).update(from: base, count: bytes.count)
-        count &+= bytes.count
+    /// Returns false, and writes nothing, unless the text is base64 on one line.
+    private mutating func put(_ number: Int, base64 text: UnsafeBufferPointer<UInt8>) -> Bool {
+        guard text.count % 4 == 0, hasRoom(text.count) else { return false }
+        let padding: Int = unsafe text.suffix(2).count { $0 == UInt8(ascii: "=") }
+        let (first, size): (Int, Int) = (count, text.count / 4 * 3 - padding)
+        put(varint: UInt64(truncatingIfNeeded: number &<< 3 | 2))
+        put(varint: UInt64(size))
+        let isValid: Bool = unsafe Base64.decode(text, into: out + count) == .success(size)
+        count = isValid ? count + size : first
+        return isValid
     }
 
-    @inline(__always) mutating func copy(_ bytes: Bytes, _ range: Range<Int>) {
-        unsafe bytes.withUnsafeBufferPointer { unsafe copy(.init(rebasing: $0[range])) }
+    /// Returns false, and does nothing, unless a string comes next whose escapes are all common.
+    private mutating func putEscaped(_ number: Int) -> Bool {
+        let (start, first): (Int, Int) = (cursor.position, count)
+        guard cursor.skip("\"") else { return false }
+        let content: Int = begin(number)
+        while case let run = unsafe cursor.plainText(), let base = run.baseAddress,
+            hasRoom(run.count)
+        {
+            unsafe (out + count).update(from: base, count: run.count)
+            count &+= run.count
+            if cursor.skip("\"") {
+                end(from: content)
+                return true
+            }
+            guard let byte: UInt8 = cursor.commonEscape() else { break }
+            unsafe out[count] = byte
+            count &+= 1
+        }
+        if !cursor.hasFailed { (cursor.position, count) = (start, first) }
+        return false
     }
 
-    /// Changes a length that is written already. The run fails if it would take another room.
-    @inline(__always) mutating func correct(length: Int, by growth: Int, endingAt end: Int) {
-        guard !cursor.hasFailed else { return }
-        let (width, new): (Int, UInt64) = (UInt64(length).varintBytes, UInt64(length + growth))
-        guard new.varintBytes == width else { return cursor.fail() }
-        let written: Int = count
-        count = end - width
-        put(varint: new)
-        count = written
+    private mutating func putIntOrString(_ number: Int) -> Bool {
+        let integer: Int64? = cursor.naturalNumber()
+        guard integer != nil || cursor.next == UInt8(ascii: "\"") else { return false }
+        let content: Int = begin(number)
+        put(1, integer == nil ? 1 : 0)
+        put(2, integer ?? 0)
+        if integer == nil { value(3, .string) } else { end(from: begin(3)) }
+        end(from: content)
+        return true
     }
 
     private mutating func wrap(_ number: Int, _ text: UnsafeBufferPointer<UInt8>) {

@@ -2,7 +2,7 @@ import Glibc
 
 /// The protobuf of recently transcoded parts of objects. Neighbours in a list have most of their
 /// parts in common, and comparing text is much cheaper than transcoding it.
-@safe public struct TranscodingMemo: ~Copyable {
+@safe public final class TranscodingMemo {
     @safe struct Table {
         fileprivate struct Entry {
             var type: SchemaType = .string

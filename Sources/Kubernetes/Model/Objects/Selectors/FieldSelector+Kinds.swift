@@ -7,7 +7,7 @@ public struct SelectableField: Sendable, Hashable, ExpressibleByStringLiteral {
     public let paths: [String]
     /// The text of an absent value, such as `false` or `0`.
     public let absent: String
-    private let steps: [[String]]
+    fileprivate let steps: [[String]]
 
     public init(_ name: String, paths: [String]? = nil, absent: String = "") {
         self.name = name
@@ -64,6 +64,11 @@ extension FieldSelector {
             }
         }
         return checked
+    }
+
+    /// What `matches(object:)` reads.
+    package var excerpt: Excerpt {
+        Excerpt(requirements.flatMap { ($0.source ?? SelectableField($0.field)).steps })
     }
 
     /// Precondition: `checked(for:)` let the selector through for the object's kind.

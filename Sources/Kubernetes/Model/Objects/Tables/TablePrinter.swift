@@ -5,6 +5,16 @@ public import Documents
 public struct TablePrinter: Sendable {
     public let columns: [TableColumn]
     private let row: @Sendable (JSON, WallTime) -> [JSON]
+    /// An object has the same cells as this part of it.
+    package private(set) var excerpt: Excerpt = Self.usualExcerpt
+
+    private static let usualExcerpt: Excerpt = Excerpt(
+        [["*"]]
+            + [
+                "name", "creationTimestamp", "deletionTimestamp", "labels", "annotations",
+                "ownerReferences",
+            ]
+            .map { ["metadata", $0] })
 
     public init(
         _ columns: [TableColumn], _ row: @escaping @Sendable (JSON, WallTime) -> [JSON]
@@ -18,6 +28,13 @@ public struct TablePrinter: Sendable {
         row(object, now)
     }
 
+    /// Declares that the cells need only the name, the creation time and these paths.
+    package func reading(_ paths: [[String]]) -> TablePrinter {
+        var copy: TablePrinter = self
+        copy.excerpt = Excerpt([["metadata", "name"], ["metadata", "creationTimestamp"]] + paths)
+        return copy
+    }
+
     /// For kinds without columns of their own.
     public static let nameAndCreationTime = TablePrinter(
         [
@@ -29,7 +46,7 @@ public struct TablePrinter: Sendable {
             object["metadata"]?["name"] ?? "",
             object["metadata"]?["creationTimestamp"] ?? "<unknown>",
         ]
-    }
+    }.reading([])
 
     public static let status = TablePrinter(
         [

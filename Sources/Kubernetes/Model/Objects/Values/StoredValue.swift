@@ -39,6 +39,16 @@ public struct StoredValue: Sendable {
         splicePoint = splice
     }
 
+    /// For a value that has passed `init(_:)` before and stayed in memory. It reads the header.
+    package init(verified value: Bytes) {
+        self.value = value
+        isSealed = value[5] & Self.sealedFlag != 0
+        splicePoint = Self.splicePoint(inHeader: value)
+    }
+
+    /// The checksum of a valid value that begins with this header.
+    package static func checksum(inHeader header: Bytes) -> UInt32 { littleEndian(header, at: 12) }
+
     /// The stored form of an object; a `resourceVersion` in it is left out.
     public static func encode(_ json: JSON) -> Bytes {
         var bytes: Bytes = []
@@ -74,6 +84,19 @@ public struct StoredValue: Sendable {
             Self.appendVersion(revision, isLast: value[splicePoint] == UInt8(ascii: "}"), to: &out)
             unsafe out += UnsafeRawBufferPointer(rebasing: text[splicePoint...])
         }
+    }
+
+    /// `wireBytes` without the members in `prefix`. Nil unless the object begins with those.
+    package func wireBytes(revision: Int64, without prefix: Bytes) -> Bytes? {
+        let first: Int = Self.headerBytes + 1 + prefix.count
+        guard first <= splicePoint, body.dropFirst().starts(with: prefix) else { return nil }
+        var out = Bytes()
+        out.reserveCapacity(value.count + 32)
+        out.append(UInt8(ascii: "{"))
+        out += value[first..<splicePoint]
+        Self.appendVersion(revision, isLast: value[splicePoint] == UInt8(ascii: "}"), to: &out)
+        out += value[splicePoint...]
+        return out
     }
 
     /// The member that `appendWire` puts at the splice point.

@@ -30,7 +30,17 @@ extension TablePrinter {
             orNone(object["spec"]?["nodeName"]?.stringValue),
             orNone(status?["nominatedNodeName"]?.stringValue), readinessGates(object),
         ]
-    }
+    }.reading(podPaths.map { $0.split(separator: ".").map(String.init) })
+
+    private static let podPaths: [String] = [
+        "metadata.deletionTimestamp", "spec.nodeName", "spec.readinessGates",
+        "spec.containers.name", "spec.initContainers.name", "spec.initContainers.restartPolicy",
+        "status.phase", "status.reason", "status.podIP", "status.podIPs",
+        "status.nominatedNodeName", "status.conditions.type", "status.conditions.status",
+        "status.conditions.reason", "status.initContainerStatuses",
+        "status.containerStatuses.ready", "status.containerStatuses.restartCount",
+        "status.containerStatuses.state", "status.containerStatuses.lastState",
+    ]
 
     private static func readinessGates(_ object: JSON) -> JSON {
         let gates = object["spec"]?["readinessGates"]?.arrayValue ?? []

@@ -1,0 +1,203 @@
+import Basics
+import Documents
+import Objects
+
+/// Gives the objects of one read in the form that its client wants. It takes their bytes from the
+/// cache, or makes them from no more of the stored text than the form needs.
+struct Representer: Sendable {
+    /// Decides what is worth keeping.
+    enum Use: Sendable { case get, list, event, sharedEvent }
+
+    private typealias Form = RepresentationCache.Form
+
+    let kind: ResourceKind
+    let wanted: Representation
+    let cache: RepresentationCache?
+    var use: Use
+    private let scope: String
+    /// The members that the items of a built-in kind's list leave out.
+    private let typeMembers: Bytes
+
+    init(_ kind: ResourceKind, as wanted: Representation, cache: RepresentationCache?, for use: Use)
+    {
+        (self.kind, self.wanted, self.cache, self.use) = (kind, wanted, cache, use)
+        scope =
+            cache == nil
+            ? "" : kind.custom.map { kind.version + " " + $0.fingerprint } ?? kind.message
+        typeMembers =
+            use == .list
+            ? Bytes(#""kind":"\#(kind.kind)","apiVersion":"\#(kind.apiVersion)","#.utf8) : []
+    }
+
+    /// A response with one object.
+    func body(_ item: ReadItem) throws(APIError) -> Bytes {
+        switch wanted.media {
+        case .protobuf:
+            let (apiVersion, name): (String, String) = messageType
+            return ProtobufEnvelope.wrap(try message(item), apiVersion: apiVersion, kind: name)
+        case .yaml: return YAML.bytes(try parse(text(item, withHeaders: true), item))
+        case .json:
+            var out: Bytes = try text(item, withHeaders: true)
+            out.append(0x0a)
+            return out
+        }
+    }
+
+    /// An item of a list or a row of a table, without what separates it from the others.
+    func element(_ item: ReadItem, memo: TranscodingMemo? = nil) throws(APIError) -> Bytes {
+        if wanted.media == .protobuf { return try message(item, memo) }
+        let text: Bytes =
+            switch wanted.form {
+            case .full: try bytes(kind.custom == nil ? .listItem : .json, item)
+            case .metadata: try text(item, withHeaders: false)
+            case .table: try row(item)
+            }
+        return wanted.media == .json ? text : YAML.bytes([try parse(text, item)])
+    }
+
+    /// Adds nothing if it throws.
+    func appendEvent(
+        _ type: String, _ item: ReadItem, to out: inout Bytes, withHeaders: Bool,
+        memo: TranscodingMemo? = nil
+    ) throws(APIError) {
+        let isProtobuf: Bool = wanted.media == .protobuf
+        let object: Bytes =
+            try isProtobuf ? message(item, memo) : text(item, withHeaders: withHeaders)
+        if out.isEmpty { out.reserveCapacity(object.count + 128) }
+        if isProtobuf {
+            let (apiVersion, name): (String, String) = messageType
+            return ProtobufEnvelope.appendEvent(
+                type, object, apiVersion: apiVersion, kind: name, to: &out)
+        }
+        out += #"{"type":""#.utf8
+        out += type.utf8
+        out += #"","object":"#.utf8
+        out += object
+        out += "}\n".utf8
+    }
+
+    /// Speeds up the transcoding of this many neighbours, if that pays.
+    func memo(count: Int) -> TranscodingMemo? {
+        wanted.media == .protobuf && count > 4 ? TranscodingMemo() : nil
+    }
+
+    func key(_ form: RepresentationCache.Form, _ item: ReadItem) -> RepresentationCache.Key {
+        RepresentationCache.Key(
+            form, storeKey: item.key, revision: item.revision, shownRevision: item.shownRevision,
+            checksum: item.checksum, scope: scope)
+    }
+
+    // MARK: Putting forms together
+
+    private var messageType: (String, String) {
+        wanted.form == .full
+            ? (kind.apiVersion, kind.kind) : ("meta.k8s.io/v1", "PartialObjectMetadata")
+    }
+
+    private func message(_ item: ReadItem, _ memo: TranscodingMemo? = nil) throws(APIError) -> Bytes
+    {
+        try bytes(wanted.form == .full ? .protobuf : .metadataProtobuf, item, memo)
+    }
+
+    private func text(_ item: ReadItem, withHeaders: Bool) throws(APIError) -> Bytes {
+        var out: Bytes = []
+        switch wanted.form {
+        case .full: return try bytes(.json, item)
+        case .metadata: try appendPartialObject(item, to: &out)
+        case .table:
+            let metadata: JSON = ["resourceVersion": .string(String(item.shownRevision))]
+            out = wanted.emptyList(kind, metadata: metadata, withHeaders: withHeaders).bytes()
+            out.removeLast()
+            out += #","rows":["#.utf8
+            out += try row(item)
+            out += "]}".utf8
+        }
+        return out
+    }
+
+    private func appendPartialObject(_ item: ReadItem, to out: inout Bytes) throws(APIError) {
+        let metadata: Bytes = try bytes(.metadata, item)
+        out.reserveCapacity(out.count + metadata.count + 96)
+        out += #"{"kind":"PartialObjectMetadata","apiVersion":"meta.k8s.io/"#.utf8
+        out += wanted.metaVersion.utf8
+        out += #"","metadata":"#.utf8
+        out += metadata
+        out.append(UInt8(ascii: "}"))
+    }
+
+    private func row(_ item: ReadItem) throws(APIError) -> Bytes {
+        var shown: JSON = try parse(bytes(.columns, item), item)
+        // A printer column may name it, and it is not stored.
+        if kind.custom != nil, item.shownRevision > 0 {
+            shown.set(.string(String(item.shownRevision)), at: "metadata", "resourceVersion")
+        }
+        var out = Bytes(#"{"cells":"#.utf8)
+        JSON.array(kind.rules.table.cells(shown, now: .now())).write(to: &out)
+        out += #","object":"#.utf8
+        switch wanted.includedObject {
+        case .none: out += "null".utf8
+        case .metadata: try appendPartialObject(item, to: &out)
+        case .object: out += try bytes(.json, item)
+        }
+        out.append(UInt8(ascii: "}"))
+        return out
+    }
+
+    private func parse(_ text: Bytes, _ item: ReadItem) throws(APIError) -> JSON {
+        do { return try JSON.parse(text) } catch { throw item.failure(.damaged(error.message)) }
+    }
+
+    // MARK: Making forms
+
+    private func bytes(_ form: Form, _ item: ReadItem, _ memo: TranscodingMemo? = nil)
+        throws(APIError) -> Bytes
+    {
+        let isCopy: Bool = (form == .json || form == .listItem) && kind.storageKind === kind
+        guard let cache, !item.key.isEmpty, !isCopy || use == .sharedEvent else {
+            return try make(form, item, memo)
+        }
+        let key: RepresentationCache.Key = key(form, item)
+        if let known: Bytes = cache.find(key) { return known }
+        let made: Bytes = try make(form, item, memo)
+        if use != .event { cache.keep(made, for: key, isListed: use == .list) }
+        return made
+    }
+
+    private func make(_ form: Form, _ item: ReadItem, _ memo: TranscodingMemo?) throws(APIError)
+        -> Bytes
+    {
+        let source: StoredItem = try item.stored(as: kind)
+        switch form {
+        case .converted: return source.stored.value
+        case .columns: return kind.rules.table.excerpt.text(of: source.stored)
+        case .json: return try source.text()
+        case .listItem:
+            if kind.storageKind === kind, source.revision > 0,
+                let text = source.stored.wireBytes(revision: source.revision, without: typeMembers)
+            {
+                return text
+            }
+            var json: JSON = try source.document()
+            for key in ["kind", "apiVersion"] { json[key] = nil }
+            return json.bytes()
+        case .protobuf:
+            let text: Bytes = try source.text()
+            if let direct = ProtobufEncoder.transcode(text, as: kind.message, memo: memo) {
+                return direct
+            }
+            return try Representation.protobuf(source.document()).message
+        case .metadata, .metadataProtobuf:
+            var text: Bytes = form == .metadata ? [] : Bytes(#"{"metadata":"#.utf8)
+            do {
+                try source.stored.appendMetadata(to: &text, revision: source.revision)
+            } catch {
+                throw item.failure(error)
+            }
+            if form == .metadata { return text }
+            text.append(UInt8(ascii: "}"))
+            let name: String = "apimachinery.pkg.apis.meta.v1.PartialObjectMetadata"
+            if let direct = ProtobufEncoder.transcode(text, as: name, memo: memo) { return direct }
+            return try Representation.protobuf(wanted.metadataJSON(parse(text, item))).message
+        }
+    }
+}

@@ -1,0 +1,62 @@
+import Basics
+import HTTP
+import Objects
+
+/// Long responses, which go out as fast as the client reads them.
+extension APIResponse {
+    static let partBytes: Int = 256 << 10
+    /// As upstream. A list that has a remainder begins with more than this.
+    private static let uncompressedBytesMax: Int = 128 << 10
+
+    /// Chooses gzip for a large response, if the request offers it.
+    mutating func compressIfLarge(for request: HTTPHeaders) {
+        guard body.count > Self.uncompressedBytesMax else { return }
+        isCompressed = request.all("accept-encoding").flatMap { $0.fields(separator: ",") }.contains
+        {
+            let parts: [String] = $0.fields(separator: ";").map { trimmed($0[...]).lowercased() }
+            return parts.first == "gzip"
+                && !parts.contains { $0.hasPrefix("q=") && Double($0.dropFirst(2)) == 0 }
+        }
+    }
+
+    /// Sends all of the response. Encoding and compression leave the event loop.
+    func stream(to writer: HTTPResponseWriter) async throws(APIError) {
+        if isOnePiece { return send(to: writer) }
+        try await withTaskExecutorPreference(offLoop()) { () async throws(APIError) in
+            try await sendInParts(to: writer)
+        }
+    }
+
+    /// Moves the remainder into the body.
+    mutating func gather() async throws(APIError) {
+        var rest: ListRemainder? = remainder.take()?.value
+        while let part: Bytes = try await rest?.next() { body += part }
+    }
+
+    private func sendInParts(to writer: HTTPResponseWriter) async throws(APIError) {
+        var headers: HTTPHeaders = allHeaders
+        var gzip: GzipStream?
+        if isCompressed {
+            gzip = GzipStream()
+            headers.set("content-encoding", "gzip")
+            headers.add("vary", "Accept-Encoding")
+        }
+        writer.start(status: status, headers: headers)
+        var (start, rest): (ArraySlice<UInt8>, ListRemainder?) = (body[...], remainder?.value)
+        var isLast: Bool = false
+        while !isLast {
+            let part: Bytes? =
+                start.isEmpty ? try await rest?.next() : Bytes(start.prefix(Self.partBytes))
+            (start, isLast) = (start.dropFirst(Self.partBytes), part == nil)
+            let bytes: Bytes = gzip?.compress(part ?? [], isLast: isLast) ?? part ?? []
+            do {
+                if !bytes.isEmpty { try await writer.write(bytes) }
+            } catch {
+                return writer.abort()
+            }
+            // Compressed parts are too small to make the writer wait.
+            if isCompressed { await Task.yield() }
+        }
+        writer.finish()
+    }
+}

@@ -1,0 +1,36 @@
+import Basics
+import Documents
+import Testing
+
+@Test func `Base64 by words equals base64 by characters`() throws {
+    var random = SeededRandom(seed: 73)
+    for count in 0..<300 {
+        let bytes = (0..<count).map { _ in UInt8(random.below(256)) }
+        let text = Base64.encode(bytes)
+        // A line end at the start turns the fast path off.
+        #expect(Base64.decode("\n" + text) == .success(bytes))
+        #expect(Base64.decode(text) == .success(bytes))
+        #expect(Base64.encode(bytes.lazy.map { $0 }) == text)
+        var damaged = Bytes(text.utf8)
+        damaged.insert(UInt8(random.below(128)), at: random.below(damaged.count + 1))
+        let other = String(decoding: damaged, as: UTF8.self)
+        switch (Base64.decode(other), Base64.decode("\n" + other)) {
+        case (.failure(let fast), .failure(let plain)): #expect(fast.offset + 1 == plain.offset)
+        case (let fast, let plain): #expect(fast == plain)
+        }
+    }
+}
+
+@Test func `Long strings are written and parsed as short ones are`() throws {
+    var random = SeededRandom(seed: 73)
+    for code: UInt8 in 0...255 {
+        let text =
+            String(repeating: "a", count: 3000 + random.below(8)) + String(Unicode.Scalar(code))
+            + String(repeating: "b", count: random.below(20))
+        var plain: Bytes = []
+        JSON.writeEscaped(text, to: &plain)
+        #expect(JSON.string(text).bytes() == plain)
+        #expect(try JSON.parse(plain) == .string(text))
+        if code < 0x20 { #expect((try? JSON.parse("\"\(text)\"")) == nil) }
+    }
+}
