@@ -1,6 +1,7 @@
 """CustomResourceDefinitions through the API, the controllers and a kopf operator."""
 
 import base64
+import gzip
 import http.server
 import json
 import os
@@ -115,6 +116,20 @@ class CustomResources(unittest.TestCase):
         published = self.read("/openapi/v2")["definitions"]["dev.test.v1.Blob"]
         self.assertEqual(set(published), {"type", "x-kubernetes-group-version-kind"})
         self.assertIn("<empty>", self.cluster.kubectl("explain", "blobs").out)
+
+    def test_openapi_follows_a_definition_in_every_encoding(self):
+        swagger = "application/com.github.proto-openapi.spec.v2@v1.0+protobuf"
+        self.define("Manual")
+        for field, other in [("firstEdition", "nextEdition"), ("nextEdition", "firstEdition")]:
+            self.redefine("manuals", version({field: TEXT}))
+            for path, accept in [("/openapi/v2", swagger), ("/openapi/v2", "application/json"),
+                                 ("/openapi/v3/apis/test.dev/v1", "application/json")]:
+                plain = self.api.ask("GET", path, headers={"Accept": accept})[1]
+                packed = self.api.ask("GET", path, headers={
+                    "Accept": accept, "Accept-Encoding": "gzip"})[1]
+                text = gzip.decompress(packed)
+                self.assertTrue((text if accept == swagger else json.loads(text)) == plain, path)
+                self.assertEqual((field.encode() in text, other.encode() in text), (True, False))
 
     def test_a_bad_definition_is_rejected_with_the_path(self):
         costly = [{"rule": "self.all(a, self.all(b, a == b))"}]

@@ -10,6 +10,15 @@ package struct GzipStream: Sendable {
 
     package init() {}
 
+    /// Continues the stream with a piece that is compressed already.
+    mutating func append(_ piece: BodyPiece, to out: inout Bytes) {
+        out += header
+        header = []
+        out += piece.bytes
+        checksum = crc32_combine(checksum, piece.checksum, piece.length)
+        length += piece.length
+    }
+
     /// The next bytes of the stream, from which a client can restore all of `piece`.
     package mutating func compress(_ piece: Bytes, isLast: Bool) -> Bytes {
         var out: Bytes = header

@@ -58,6 +58,8 @@ final class CachedKind: @unchecked Sendable {
     /// The store confirmed that the table was current at this revision.
     var confirmed: Int64 = 0 { didSet { holder.assertBegun() } }
     var version: UInt64 = 0
+    /// Nil until a `ChangeCursor` has read this table.
+    var changedKeys: ChangedKeys?
     /// Sweeps left until the kind is dropped, unless it is read or followed.
     var sweepsLeft: Int = 0 { didSet { holder.assertBegun() } }
     private(set) var watches: [ObjectIndex: [String: Set<Inbox>]] = [:]

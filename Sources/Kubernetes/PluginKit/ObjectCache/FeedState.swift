@@ -126,6 +126,7 @@ struct FeedState: Sendable {
             cached.isLoaded = true
             cached.lastChange = listed
             cached.confirmed = 0
+            cached.changedKeys = nil
             cached.version = version
         }
         missing.removeAll { tables[$0] != nil }
@@ -145,6 +146,7 @@ struct FeedState: Sendable {
         for var event in batch.events {
             guard let cached: CachedKind = kinds[event.kind], cached.isLoaded else { continue }
             event.old = cached.table.replace(event.key, with: event.new)
+            cached.changedKeys?.note(event.key, at: version)
             cached.lastChange = event.revision
             cached.version = version
             let watches: [Inbox] = cached.inboxes(for: event)

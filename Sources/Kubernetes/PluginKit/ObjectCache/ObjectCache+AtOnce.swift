@@ -25,6 +25,11 @@ extension ObjectCache {
         }
     }
 
+    /// Whether the kind is loaded and includes every write up to `revision`.
+    package func hasReached(_ revision: Int64, in kind: ResourceKind) -> Bool {
+        feed(kind).withState { $0.isLive && $0.use(kind).isLoaded && $0.revision >= revision }
+    }
+
     /// Nil also if the kind is not loaded yet.
     public func peek(_ kind: ResourceKind, namespace: String, name: String) -> CachedObject? {
         let key: [UInt8] = kind.key(namespace: namespace, name: name)

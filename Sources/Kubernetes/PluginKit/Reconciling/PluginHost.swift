@@ -78,6 +78,8 @@ public final class PluginHost {
     private let customKinds: CustomKindCatalog
     /// A definition changed since the view's kinds were set.
     var hasStaleKinds: Bool = false
+    /// Of the registry, when the view's kinds were set.
+    private var kindsGeneration: Int?
     /// Kinds of deleted definitions that the view still holds.
     private var retiredKinds: Set<ResourceKind> = []
     var jobs: BackgroundJobs?
@@ -245,13 +247,18 @@ public final class PluginHost {
     /// Returns false if the cache has yet to load a kind.
     func updateKinds(_ updates: CacheSubscription) async throws -> Bool {
         try await customKinds.synchronize(.cached)
+        let generation: Int = Kinds.registry.generation
+        if generation == kindsGeneration, retiredKinds.isEmpty {
+            hasStaleKinds = false
+            return true
+        }
         let current: [ResourceKind] = configuration.kinds + Kinds.all.filter { $0.custom != nil }
         var retired: Set<ResourceKind> = Set(view.kinds).subtracting(current)
         if queue.isEmpty { retired.subtract(retiredKinds) }
         guard let pending: [CacheUpdate] = updates.setKinds(current + retired) else {
             return false
         }
-        (hasStaleKinds, retiredKinds) = (false, retired)
+        (hasStaleKinds, retiredKinds, kindsGeneration) = (false, retired, generation)
         observers = [:]
         view.setKinds(current + retired)
         observe(pending.flatMap { view.follow($0) })
@@ -281,6 +288,7 @@ public final class PluginHost {
     /// What the reconcilers remember belongs to the view, so both go together.
     func forget() {
         view = configuration.emptyView
+        kindsGeneration = nil
         queue.removeAll()
         parked.cancel()
         parked = ParkedPlans()

@@ -8,13 +8,13 @@ import Streams
 
 /// One spec of an established CustomResourceDefinition, shared by the kinds of its versions.
 ///
-/// It keeps the stored bytes, which the object cache holds anyway, and builds a version's schema
+/// It shares the stored definition with the object cache, and builds a version's schema
 /// when that is first used.
 final class Definition: Sendable {
     typealias Refresh = @Sendable () async throws(StoreError) -> Void
 
     private struct State: Sendable {
-        var stored: KeyValue
+        var stored: CachedObject
         var isTerminating: Bool
         var isRetired: Bool = false
         var waiters: [ObjectIdentifier: Wakeup] = [:]
@@ -33,7 +33,7 @@ final class Definition: Sendable {
     private let state: Locked<State>
 
     init(
-        _ object: Object, _ stored: KeyValue, fingerprint: String, backends: BackendClient?,
+        _ object: Object, _ stored: CachedObject, fingerprint: String, backends: BackendClient?,
         refreshRegistry: @escaping Refresh
     ) {
         let versions: [JSON] = object.spec["versions"]?.elements ?? []
@@ -62,7 +62,7 @@ final class Definition: Sendable {
     // MARK: Schemas and conversion
 
     func schemaDocument(_ index: Int) -> JSON {
-        let json: JSON? = try? StoredValue(state.withLock { $0.stored.value }).decode()
+        let json: JSON? = state.withLock { $0.stored }.transientObject?.json
         return json?.path("spec", "versions")?[index]?.path("schema", "openAPIV3Schema") ?? [:]
     }
 
@@ -94,7 +94,7 @@ final class Definition: Sendable {
     // MARK: Life cycle
 
     /// Takes a revision that differs only in metadata or status.
-    func update(_ stored: KeyValue, isTerminating: Bool) {
+    func update(_ stored: CachedObject, isTerminating: Bool) {
         state.withLock { ($0.stored, $0.isTerminating) = (stored, isTerminating) }
     }
 
@@ -103,7 +103,7 @@ final class Definition: Sendable {
         if creates, isTerminating {
             throw .forbidden("create not allowed while custom resource definition is terminating")
         }
-        return .modRevision(key: stored.key, equals: stored.modRevision)
+        return .modRevision(key: stored.key, equals: stored.revision)
     }
 
     func retire() {

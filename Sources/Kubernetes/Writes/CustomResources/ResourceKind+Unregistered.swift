@@ -1,4 +1,5 @@
 import Basics
+import ObjectCache
 public import Objects
 import Store
 
@@ -11,7 +12,8 @@ extension ResourceKind {
             key: definition.key, value: definition.encodeStored(), createRevision: 0,
             modRevision: definition.revision, version: 1)
         let source = Definition(
-            definition, stored, fingerprint: Definition.fingerprint(of: definition), backends: nil,
+            definition, CachedObject(stored, kind: definition.kind),
+            fingerprint: Definition.fingerprint(of: definition), backends: nil,
             refreshRegistry: {})
         return source.kinds(definition)
     }

@@ -1,7 +1,6 @@
 import Basics
 import Crypto
 import Documents
-import Kinds
 import Objects
 
 /// The documents by which clients learn what the server has; all are pure functions of the kinds.
@@ -16,6 +15,8 @@ enum Discovery {
         var name: String { group.isEmpty ? version : "\(group)/\(version)" }
         /// `api/v1` or `apis/apps/v1`.
         var path: String { (group.isEmpty ? "api/" : "apis/") + name }
+        /// Of the definitions of its custom kinds.
+        var fingerprints: [String] { kinds.compactMap { $0.custom?.fingerprint } }
     }
 
     /// The group, version and kind of a request or response body.
@@ -57,28 +58,15 @@ enum Discovery {
         }
     }
 
-    /// The versions of each group, the preferred one first. Built-in groups come in the order of
-    /// the registry, and then the custom ones by name.
-    private static var groups: [[GroupVersion]] {
-        let served: [ResourceKind] = Kinds.served + UsageKinds.all
-        let byGroup: [String: [ResourceKind]] = Dictionary(grouping: served, by: \.group)
-        return distinct(Kinds.builtIn.map(\.group) + byGroup.keys.sorted()).map { group in
-            let kinds: [ResourceKind] = byGroup[group] ?? []
-            return distinct(kinds.map(\.version)).sorted(by: VersionOrder.precedes).map { version in
+    /// The served versions among the kinds of one group, the preferred one first.
+    static func versions(of kinds: [ResourceKind]) -> [GroupVersion] {
+        Dictionary(grouping: kinds.filter { $0.custom?.isServed ?? true }, by: \.version)
+            .sorted { VersionOrder.precedes($0.key, $1.key) }
+            .map { version, kinds in
                 GroupVersion(
-                    group: group, version: version,
-                    kinds: kinds.filter { $0.version == version }.sorted { $0.plural < $1.plural })
+                    group: kinds[0].group, version: version,
+                    kinds: kinds.sorted { $0.plural < $1.plural })
             }
-        }
-    }
-
-    static var groupVersions: [GroupVersion] { Array(groups.joined()) }
-
-    private static var namedGroups: [[GroupVersion]] { groups.filter { !$0[0].group.isEmpty } }
-
-    private static func distinct(_ names: [String]) -> [String] {
-        var seen: Set<String> = []
-        return names.filter { seen.insert($0).inserted }
     }
 
     // MARK: - One document per path
@@ -93,36 +81,28 @@ enum Discovery {
         ]
     }
 
-    /// `/apis`
-    static var groupList: JSON {
-        [
-            "kind": "APIGroupList", "apiVersion": "v1",
-            "groups": .array(namedGroups.map { groupJSON($0) }),
+    /// `/apis`, and the aggregated form of `/api`. Its last member takes the groups.
+    static func emptyGroupList(isDetailed: Bool) -> JSON {
+        guard isDetailed else { return ["kind": "APIGroupList", "apiVersion": "v1", "groups": []] }
+        return [
+            "kind": "APIGroupDiscoveryList", "apiVersion": "apidiscovery.k8s.io/v2",
+            "metadata": [:], "items": [],
         ]
     }
 
-    /// `/apis/GROUP`; nil for a group that is not served.
-    static func group(_ name: String) -> JSON? {
-        guard let found = namedGroups.first(where: { $0[0].group == name }) else { return nil }
-        var json: JSON = ["kind": "APIGroup", "apiVersion": "v1"]
-        for member in groupJSON(found).objectValue ?? JSONObject() {
-            json[member.key] = member.value
-        }
-        return json
-    }
-
-    private static func groupJSON(_ group: [GroupVersion]) -> JSON {
-        let versions: [JSON] = group.map {
-            ["groupVersion": .string($0.name), "version": .string($0.version)]
+    /// One version of a group in that list.
+    static func version(_ one: GroupVersion, isDetailed: Bool) -> JSON {
+        guard isDetailed else {
+            return ["groupVersion": .string(one.name), "version": .string(one.version)]
         }
         return [
-            "name": .string(group[0].group), "versions": .array(versions),
-            "preferredVersion": versions[0],
+            "version": .string(one.version),
+            "resources": .array(one.kinds.map(aggregatedResource)), "freshness": "Current",
         ]
     }
 
     /// `/api/v1` and `/apis/GROUP/VERSION`
-    static func resourceList(_ groupVersion: GroupVersion) -> JSON {
+    static func resourceList(_ groupVersion: GroupVersion, _ registry: KindRegistry) -> JSON {
         var resources: [JSON] = []
         for kind in groupVersion.kinds {
             var resource: JSON = [
@@ -133,7 +113,8 @@ enum Discovery {
             if !kind.shortNames.isEmpty { resource["shortNames"] = strings(kind.shortNames) }
             if !kind.categories.isEmpty { resource["categories"] = strings(kind.categories) }
             if kind.isStored {
-                let stored: ResourceKind = Kinds.all.first { $0 == kind.storageKind } ?? kind
+                let stored: ResourceKind =
+                    registry.storedKind(qualifiedPlural: kind.storageKind.qualifiedPlural) ?? kind
                 resource["storageVersionHash"] = .string(storageVersionHash(stored))
             }
             resources.append(resource)
@@ -163,23 +144,6 @@ enum Discovery {
     }
 
     // MARK: - Aggregated
-
-    /// `/api` (the core group) and `/apis` (all others) in one document each.
-    static func aggregated(core: Bool) -> JSON {
-        let items: [JSON] = groups.filter { $0[0].group.isEmpty == core }.map { group in
-            let versions: [JSON] = group.map {
-                [
-                    "version": .string($0.version),
-                    "resources": .array($0.kinds.map(aggregatedResource)), "freshness": "Current",
-                ]
-            }
-            return ["metadata": ["name": .string(group[0].group)], "versions": .array(versions)]
-        }
-        return [
-            "kind": "APIGroupDiscoveryList", "apiVersion": "apidiscovery.k8s.io/v2",
-            "metadata": [:], "items": .array(items),
-        ]
-    }
 
     private static func aggregatedResource(_ kind: ResourceKind) -> JSON {
         var json: JSON = [

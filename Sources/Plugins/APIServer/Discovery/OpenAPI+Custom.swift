@@ -5,9 +5,9 @@ extension OpenAPI {
     static let objectMeta: String = "apimachinery.pkg.apis.meta.v1.ObjectMeta"
     static let listMeta: String = "apimachinery.pkg.apis.meta.v1.ListMeta"
 
-    /// The definitions of a custom kind and of its list, by their published names.
-    func customSchemas(_ kind: ResourceKind) -> [(name: String, schema: JSON)] {
-        guard let document: JSON = kind.custom?.schemaDocument() else { return [] }
+    /// The definitions of a custom kind and of its list, as far as `named` has their names.
+    func customSchemas(_ kind: ResourceKind, named: [String]) -> JSONObject {
+        guard let document: JSON = kind.custom?.schemaDocument() else { return JSONObject() }
         // Version 2 describes a root that keeps unknown fields as just an object.
         let isOpen: Bool = document["x-kubernetes-preserve-unknown-fields"] == true
         var object: JSON = version == .v2 && isOpen ? [:] : published(document, isRoot: true)
@@ -18,11 +18,14 @@ extension OpenAPI {
         var list: JSON = ["type": "object", "required": ["items"]]
         list["properties"] = ["items": ["type": "array", "items": reference(name)]]
         addResourceFields(to: &list, metadata: Self.listMeta)
-        return [(name, object), (Discovery.KindName(listOf: kind), list)].map { name, schema in
+        var schemas = JSONObject()
+        for (name, schema) in [(name, object), (Discovery.KindName(listOf: kind), list)]
+        where named.contains(name.publicName) {
             var marked: JSON = schema
             marked["x-kubernetes-group-version-kind"] = [name.json]
-            return (name.publicName, marked)
+            schemas[name.publicName] = marked
         }
+        return schemas
     }
 
     private func addResourceFields(to schema: inout JSON, metadata: String) {

@@ -3,7 +3,7 @@ import Objects
 
 extension OpenAPI {
     /// The paths of every kind, with the parameters that clients look for before they use them.
-    var paths: JSON {
+    func paths(of kinds: [ResourceKind]) -> JSON {
         var paths = JSONObject()
         for kind in kinds {
             let base: String = "/\(kind.group.isEmpty ? "api" : "apis")/\(kind.apiVersion)/"

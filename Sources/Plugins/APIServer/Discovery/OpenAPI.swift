@@ -1,16 +1,16 @@
-import Documents
-import Objects
+package import Documents
+package import Objects
 
 /// OpenAPI documents made from the schema tables: what `kubectl explain`, `apply` and Helm need to
 /// know of the kinds. Version 3 has a document for each group and version, version 2 one for all.
-struct OpenAPI {
-    enum Version { case v2, v3 }
+package struct OpenAPI {
+    package enum Version: Sendable { case v2, v3 }
 
     let version: Version
     let kinds: [ResourceKind]
     private var kindsByMessage: [String: Discovery.KindName] = [:]
 
-    init(_ version: Version, kinds: [ResourceKind]) {
+    package init(_ version: Version, kinds: [ResourceKind]) {
         self.version = version
         self.kinds = kinds.filter { $0.custom != nil || Schema.message($0.message) != nil }
         for kind in self.kinds {
@@ -47,21 +47,46 @@ struct OpenAPI {
         (.raw, "apimachinery.pkg.runtime.RawExtension", ["type": "object"]),
     ]
 
-    var document: JSON {
+    /// The members before the paths.
+    var head: JSON {
         let info: JSON = ["title": "Kubernetes", "version": "v1.36.0"]
-        switch version {
-        case .v2: return ["swagger": "2.0", "info": info, "paths": paths, "definitions": schemas]
-        case .v3:
-            return [
-                "openapi": "3.0.0", "info": info, "paths": paths,
-                "components": ["schemas": schemas],
-            ]
+        return version == .v2
+            ? ["swagger": "2.0", "info": info] : ["openapi": "3.0.0", "info": info]
+    }
+
+    /// All of it as one tree. `OpenAPIPieces` makes the same, one kind at a time.
+    package var document: JSON {
+        var schemas: JSONObject = builtInSchemas
+        for (kind, names) in customNames {
+            for member in customSchemas(kind, named: names) { schemas[member.key] = member.value }
         }
+        var json: JSON = head
+        json["paths"] = paths(of: kinds)
+        switch version {
+        case .v2: json["definitions"] = .object(schemas)
+        case .v3: json["components"] = ["schemas": .object(schemas)]
+        }
+        return json
     }
 
     // MARK: - Schemas
 
-    private var schemas: JSON {
+    /// All that `builtInSchemas` depends on, apart from the version.
+    var builtInRoots: [String] { kindsByMessage.keys.sorted() }
+
+    /// The custom kinds, each with those names of its definitions that no earlier one has.
+    var customNames: [(kind: ResourceKind, names: [String])] {
+        let builtIn: [String] = Array(reachable.messages) + Self.leaves.map { $0.name }
+        var taken: Set<String> = Set(builtIn.map(Self.publicName))
+        return kinds.filter { $0.custom != nil }
+            .sorted { ($0.apiVersion, $0.kind) < ($1.apiVersion, $1.kind) }
+            .map { kind in
+                let names: [Discovery.KindName] = [.init(kind), .init(listOf: kind)]
+                return (kind, names.map(\.publicName).filter { taken.insert($0).inserted })
+            }
+    }
+
+    private var reachable: (messages: Set<String>, types: Set<SchemaType>) {
         var found: Set<String> = []
         var waiting = (kindsByMessage.keys + [Self.objectMeta]).compactMap { Schema.message($0) }
         var used: Set<SchemaType> = []
@@ -75,6 +100,11 @@ struct OpenAPI {
                 }
             }
         }
+        return (found, used)
+    }
+
+    var builtInSchemas: JSONObject {
+        let (found, used) = reachable
         var named: [(name: String, schema: JSON)] = []
         for name in found {
             if let message = Schema.message(name) { named.append((name, schema(of: message))) }
@@ -91,16 +121,14 @@ struct OpenAPI {
         for (name, schema) in named.sorted(by: { $0.name < $1.name }) {
             object.append(Self.publicName(name), schema)
         }
-        for kind in kinds.sorted(by: { ($0.apiVersion, $0.kind) < ($1.apiVersion, $1.kind) }) {
-            for (name, schema) in customSchemas(kind) where !object.contains(name) {
-                object.append(name, schema)
-            }
-        }
-        return .object(object)
+        return object
     }
 
     static func publicName(_ message: String) -> String {
-        "io.k8s." + String(message.map { $0 == "_" ? "-" : $0 })
+        "io.k8s."
+            + String(
+                decoding: message.utf8.map { $0 == UInt8(ascii: "_") ? UInt8(ascii: "-") : $0 },
+                as: UTF8.self)
     }
 
     func reference(_ message: String) -> JSON { reference(named: Self.publicName(message)) }

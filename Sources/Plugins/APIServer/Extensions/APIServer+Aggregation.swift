@@ -47,21 +47,14 @@ extension APIServer {
     }
 
     /// Discovery and OpenAPI, with the aggregated APIs. It never waits for one of them.
-    func discovery(_ path: String, _ query: QueryParameters, _ headers: HTTPHeaders)
-        throws(APIError) -> APIResponse
+    func discovery(_ info: RequestInfo, _ query: QueryParameters, _ headers: HTTPHeaders)
+        async throws(APIError) -> APIResponse
     {
-        let apis: [AggregatedAPI] = aggregated.withLock { $0 }.values.filter { !$0.isBypassed }
-            .map { $0.api }
-        let merger = AggregatedDiscovery(apis: apis.sorted { $0.path < $1.path })
-        if let group: JSON = merger.group(atPath: path) { return APIResponse(json: group) }
-        guard !apis.isEmpty, path == "/apis" || path == "/openapi/v3" else {
-            return try documents.respond(path, query, headers)
-        }
-        let local: APIResponse = try documents.respond(
-            path, query, ["accept": headers["accept"] ?? ""])
-        guard let json = try? JSON.parse(local.body) else { return local }
-        let merged: JSON = path == "/apis" ? merger.groupList(json) : merger.openAPIIndex(json)
-        return APIResponse(contentType: local.contentType, body: merged.bytes())
+        let apis: [AggregatedDiscovery.API] = aggregated.withLock { $0 }
+            .sorted { $0.key < $1.key }.filter { !$0.value.isBypassed }
+            .map { AggregatedDiscovery.API($0.value.api) }
+        return try await documents.respond(
+            info, query, headers, with: AggregatedDiscovery(apis: apis))
     }
 
     /// Routes by these APIServices from now on.

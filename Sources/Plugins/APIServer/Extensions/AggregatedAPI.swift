@@ -116,6 +116,9 @@ final class AggregatedAPI: Sendable {
             condition.message = String("\(error)".prefix(1000))
         }
         found.condition = condition
+        // Discovery compares them on each request, which costs nothing for the same array.
+        let known: [JSON] = health.withLock { $0.resources }
+        if known == found.resources { found.resources = known }
         health.withLock { [found] in $0 = found }
         return condition
     }

@@ -1,97 +1,76 @@
 import Basics
 import Documents
-import Kinds
-import Objects
 import Views
 
 /// Adds the aggregated APIs to this server's discovery documents, from what the probes found.
-struct AggregatedDiscovery {
-    private struct Version {
-        let name: String
-        let priority: Int64
-        let json: JSON
+struct AggregatedDiscovery: Sendable, Equatable {
+    /// What the documents show of one API.
+    struct API: Sendable, Equatable {
+        let group: String
+        let version: String
+        let groupPriority: Int64
+        let versionPriority: Int64
+        let isCurrent: Bool
+        let resources: [JSON]
+        let openAPI: JSON?
+
+        init(_ api: AggregatedAPI) {
+            let health: AggregatedAPI.Health = api.health.withLock { $0 }
+            (group, groupPriority) = (api.spec.group, api.spec.groupPriorityMinimum)
+            (version, versionPriority) = (api.spec.version, api.spec.versionPriority)
+            (resources, openAPI) = (health.resources, health.openAPI)
+            isCurrent = health.condition?.isTrue == true
+        }
     }
 
-    private struct Group {
-        let name: String
-        var priority: Int64
-        var versions: [Version]
-    }
+    let apis: [API]
 
-    let apis: [AggregatedAPI]
-
-    /// `local` is an APIGroupList or an APIGroupDiscoveryList.
-    func groupList(_ local: JSON) -> JSON {
-        let isDetailed: Bool = local["items"] != nil
-        let key: String = isDetailed ? "items" : "groups"
-        var groups: [Group] = (local[key] ?? .null).elements.map(Self.localGroup)
+    /// The local groups and the aggregated ones, by priority.
+    func order(_ local: [String]) -> [String] {
+        if apis.isEmpty { return local }
+        var groups: [(name: String, priority: Int64)] = local.map {
+            ($0, ServedGroups.builtIn.contains($0) ? 17_000 : 1000)
+        }
         for api in apis {
-            let spec: APIRegistrationV1.APIServiceSpec = api.spec
-            let index: Int = groups.firstIndex { $0.name == spec.group } ?? groups.count
-            if index == groups.count {
-                groups.append(Group(name: spec.group, priority: 0, versions: []))
-            }
-            groups[index].priority = max(groups[index].priority, spec.groupPriorityMinimum)
-            groups[index].versions.removeAll { $0.name == spec.version }
-            let json: JSON = Self.version(api, isDetailed: isDetailed)
-            groups[index].versions.append(
-                Version(name: spec.version, priority: spec.versionPriority, json: json))
+            let index: Int = groups.firstIndex { $0.name == api.group } ?? groups.count
+            if index == groups.count { groups.append((api.group, 0)) }
+            groups[index].priority = max(groups[index].priority, api.groupPriority)
         }
-        let items: [JSON] = groups.sorted { $0.priority > $1.priority }.map {
-            (group: Group) -> JSON in
-            let ordered: [Version] = group.versions.sorted {
-                $0.priority == $1.priority
-                    ? VersionOrder.precedes($0.name, $1.name) : $0.priority > $1.priority
-            }
-            let versions: JSON = .array(ordered.map { $0.json })
-            if isDetailed {
-                return ["metadata": ["name": .string(group.name)], "versions": versions]
-            }
-            return [
-                "name": .string(group.name), "versions": versions,
-                "preferredVersion": ordered[0].json,
-            ]
-        }
-        var result: JSON = local
-        result[key] = .array(items)
-        return result
+        return groups.sorted { $0.priority > $1.priority }.map { $0.name }
     }
 
-    /// Nil unless the group has an aggregated version.
-    func group(atPath path: String) -> JSON? {
-        guard let api = apis.first(where: { path == "/apis/" + $0.spec.group }) else { return nil }
-        let all: [JSON] = groupList(Discovery.groupList)["groups"]?.elements ?? []
-        var json: JSON? = all.first { $0["name"]?.stringValue == api.spec.group }
-        json?["kind"] = "APIGroup"
-        json?["apiVersion"] = "v1"
-        return json
+    /// A group's versions by priority. An aggregated one replaces the local one of its name.
+    func versions(of group: String, local: [JSON], isDetailed: Bool) -> [JSON] {
+        let priority: Int64 = ServedGroups.builtIn.contains(group) ? 15 : 100
+        var versions: [(name: String, priority: Int64, json: JSON)] = local.map {
+            ($0["version"]?.stringValue ?? "", priority, $0)
+        }
+        for api in apis where api.group == group && !group.isEmpty {
+            versions.removeAll { $0.name == api.version }
+            versions.append(
+                (api.version, api.versionPriority, Self.version(api, isDetailed: isDetailed)))
+        }
+        versions.sort {
+            $0.priority == $1.priority
+                ? VersionOrder.precedes($0.name, $1.name) : $0.priority > $1.priority
+        }
+        return versions.map { $0.json }
     }
 
     func openAPIIndex(_ local: JSON) -> JSON {
         var result: JSON = local
-        for api in apis { result.set(api.health.withLock { $0.openAPI }, at: "paths", api.path) }
+        for api in apis { result.set(api.openAPI, at: "paths", "apis/\(api.group)/\(api.version)") }
         return result
     }
 
-    private static func localGroup(_ json: JSON) -> Group {
-        let name: String = (json["metadata"] ?? json)["name"]?.stringValue ?? ""
-        let isBuiltIn: Bool = Kinds.builtIn.contains { $0.group == name }
-        let versions: [Version] = (json["versions"] ?? .null).elements.map {
-            Version(
-                name: $0["version"]?.stringValue ?? "", priority: isBuiltIn ? 15 : 100, json: $0)
-        }
-        return Group(name: name, priority: isBuiltIn ? 17_000 : 1000, versions: versions)
-    }
-
-    private static func version(_ api: AggregatedAPI, isDetailed: Bool) -> JSON {
-        let (group, version): (String, String) = (api.spec.group, api.spec.version)
+    private static func version(_ api: API, isDetailed: Bool) -> JSON {
+        let (group, version): (String, String) = (api.group, api.version)
         guard isDetailed else {
             return ["groupVersion": .string("\(group)/\(version)"), "version": .string(version)]
         }
-        let health: AggregatedAPI.Health = api.health.withLock { $0 }
         var resources: [String: JSON] = [:]
         var parts: [String: [JSON]] = [:]
-        for entry in health.resources {
+        for entry in api.resources {
             // One value of a wrong type would make the whole document unreadable for clients.
             func text(_ key: String, or fallback: String = "") -> JSON {
                 .string(entry[key]?.stringValue ?? fallback)
@@ -123,7 +102,7 @@ struct AggregatedDiscovery {
         }
         for (name, list) in parts { resources[name]?["subresources"] = .array(list) }
         let sorted: [JSON] = resources.keys.sorted().compactMap { resources[$0] }
-        let freshness: String = health.condition?.isTrue == true ? "Current" : "Stale"
+        let freshness: String = api.isCurrent ? "Current" : "Stale"
         return [
             "version": .string(version), "resources": .array(sorted),
             "freshness": .string(freshness),

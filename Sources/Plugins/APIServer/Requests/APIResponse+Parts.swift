@@ -6,17 +6,11 @@ import Objects
 extension APIResponse {
     static let partBytes: Int = 256 << 10
     /// As upstream. A list that has a remainder begins with more than this.
-    private static let uncompressedBytesMax: Int = 128 << 10
+    static let uncompressedBytesMax: Int = 128 << 10
 
     /// Chooses gzip for a large response, if the request offers it.
     mutating func compressIfLarge(for request: HTTPHeaders) {
-        guard body.count > Self.uncompressedBytesMax else { return }
-        isCompressed = request.all("accept-encoding").flatMap { $0.fields(separator: ",") }.contains
-        {
-            let parts: [String] = $0.fields(separator: ";").map { trimmed($0[...]).lowercased() }
-            return parts.first == "gzip"
-                && !parts.contains { $0.hasPrefix("q=") && Double($0.dropFirst(2)) == 0 }
-        }
+        isCompressed = body.count > Self.uncompressedBytesMax && request.acceptsGzip
     }
 
     /// Sends all of the response. Encoding and compression leave the event loop.
@@ -58,5 +52,15 @@ extension APIResponse {
             if isCompressed { await Task.yield() }
         }
         writer.finish()
+    }
+}
+
+extension HTTPHeaders {
+    var acceptsGzip: Bool {
+        all("accept-encoding").flatMap { $0.fields(separator: ",") }.contains {
+            let parts: [String] = $0.fields(separator: ";").map { trimmed($0[...]).lowercased() }
+            return parts.first == "gzip"
+                && !parts.contains { $0.hasPrefix("q=") && Double($0.dropFirst(2)) == 0 }
+        }
     }
 }

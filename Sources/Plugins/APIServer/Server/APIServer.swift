@@ -166,7 +166,7 @@ public final class APIServer: Sendable {
         _ request: HTTPRequest, _ info: RequestInfo, _ query: QueryParameters
     ) async throws(APIError) -> APIResponse {
         guard info.verb == "get" || info.verb == "head" else {
-            throw documents.has(info.path) ? .methodNotAllowed() : .unknownPath
+            return try await discovery(info, query, request.head.headers)
         }
         if let document = access.tokens.discovery(path: info.path) {
             var response = APIResponse(json: document.json)
@@ -185,7 +185,7 @@ public final class APIServer: Sendable {
             if info.path.hasPrefix("/apis") || info.path.hasPrefix("/openapi") {
                 await refreshDiscovery()
             }
-            return try discovery(info.path, query, request.head.headers)
+            return try await discovery(info, query, request.head.headers)
         }
     }
 }

@@ -26,7 +26,8 @@ extension Exchange {
         if api == nil, plan.isOwnResource { return }
         skipResourceStages()
         request.head.headers.removeCredentials()
-        response = try await withTaskExecutorPreference(offLoop(if: !info.isHealthCheck)) {
+        let isBrief: Bool = info.isHealthCheck || (api == nil && info.isDocument)
+        response = try await withTaskExecutorPreference(offLoop(if: !isBrief)) {
             () async throws(APIError) -> APIResponse? in
             if let api {
                 guard deadline?.claim() != false else { throw RequestDeadline.error }

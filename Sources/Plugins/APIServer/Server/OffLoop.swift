@@ -12,6 +12,11 @@ extension RequestInfo {
         "admissionregistration.k8s.io", "apiextensions.k8s.io", "resource.k8s.io",
     ]
 
+    /// Discovery and OpenAPI leave the event loop only to make a document.
+    var isDocument: Bool {
+        target == .path && (path.hasPrefix("/api") || path.hasPrefix("/openapi"))
+    }
+
     /// Whether the handler may run on the event loop. Lists and watches leave it when long.
     func isBrief(_ kind: ResourceKind?) -> Bool {
         guard let kind, kind.custom == nil else { return false }

@@ -21,9 +21,7 @@ extension Abridgement {
         let standIn: ResourceKind? = GatewayAPI.standIn(for: kind)
         if standIn == GatewayAPI.gateway || standIn == GatewayAPI.gatewayClass { return false }
         // Autoscalers and disruption budgets read replicas.
-        return !Kinds.served.contains {
-            $0.hasSubresource(.scale) && $0 == kind
-        }
+        return !Kinds.registry.servedVersions(of: kind).contains { $0.hasSubresource(.scale) }
     }
 
     private static func isRead(

@@ -8,11 +8,24 @@ public import Reconciling
 /// Accepts the names of CustomResourceDefinitions, establishes them, and deletes their objects
 /// before a deleted definition goes.
 public struct DefinitionController: Reconciler {
-    /// What is needed of a definition without decoding its schemas again.
-    private struct Summary: Sendable {
-        var accepted: JSON
-        var isWaitingForNames: Bool
-        var isBeingDeleted: Bool
+    /// The names that the definitions of one API group hold.
+    private struct Group: Sendable {
+        /// By definition.
+        private(set) var claims: [String: Set<String>] = [:]
+        /// How many definitions hold each name.
+        private var holders: [String: Int] = [:]
+        /// The definitions that lack a name.
+        var waiting: Set<String> = []
+
+        mutating func set(_ names: Set<String>?, for definition: String) {
+            for name in claims[definition] ?? [] { holders.adjust(name, by: -1) }
+            for name in names ?? [] { holders.adjust(name, by: 1) }
+            claims[definition] = names
+        }
+
+        func isTaken(_ name: String, besides definition: String) -> Bool {
+            holders[name, default: 0] > (claims[definition]?.contains(name) == true ? 1 : 0)
+        }
     }
 
     private static let burst: Int = 500
@@ -22,8 +35,8 @@ public struct DefinitionController: Reconciler {
     ]
 
     public let component: String = "crd-controller"
-    /// By group and name.
-    private var groups: [String: [String: Summary]] = [:]
+    private var groups: [String: Group] = [:]
+    private var terminating: Set<String> = []
 
     public init() {}
 
@@ -34,24 +47,28 @@ public struct DefinitionController: Reconciler {
     public mutating func observe(
         _ change: Change, in view: borrowing ClusterView, now: WallTime, dirty: inout DirtyKeys
     ) {
-        if change.kind.custom != nil {
-            let name: String = change.kind.qualifiedPlural
-            if groups[change.kind.group]?[name]?.isBeingDeleted == true {
-                dirty.mark(Self.reference(name))
+        guard change.kind == .customResourceDefinition else {
+            if !terminating.isEmpty, terminating.contains(change.kind.qualifiedPlural) {
+                dirty.mark(Self.reference(change.kind.qualifiedPlural))
             }
+            return
         }
-        guard change.kind == .customResourceDefinition else { return }
-        let group: String = Self.group(change.latest.name)
-        groups[group, default: [:]][change.latest.name] = change.new.map {
-            Summary(
-                accepted: $0.status["acceptedNames"] ?? [:],
-                isWaitingForNames: !$0.status.conditionIsTrue("NamesAccepted"),
-                isBeingDeleted: $0.isBeingDeleted)
+        let name: String = change.latest.name
+        terminating.remove(name)
+        if change.new?.isBeingDeleted == true { terminating.insert(name) }
+        var group: Group = groups.removeValue(forKey: Self.group(name)) ?? Group()
+        defer { if !group.claims.isEmpty { groups[Self.group(name)] = group } }
+        let before: Set<String> = Self.accepted(change.old?.status ?? .null)
+            .union(group.claims[name] ?? [])
+        let after: Set<String>? = change.new.map { Self.accepted($0.status) }
+        group.set(after, for: name)
+        group.waiting.remove(name)
+        if change.new?.status.conditionIsTrue("NamesAccepted") == false {
+            group.waiting.insert(name)
         }
-        if groups[group]?.isEmpty == true { groups[group] = nil }
         dirty.mark(change.reference)
-        let waiting: [String: Summary] = groups[group]?.filter { $1.isWaitingForNames } ?? [:]
-        for name in waiting.keys.sorted() { dirty.mark(Self.reference(name)) }
+        guard !before.isSubset(of: after ?? []) else { return }
+        for other in group.waiting.sorted() { dirty.mark(Self.reference(other)) }
     }
 
     public mutating func reconcile(
@@ -63,7 +80,7 @@ public struct DefinitionController: Reconciler {
         let status: JSON = status(of: definition, now: context.now)
         changed.json["status"] = status
         // Other plans of the same commit must see these names as taken.
-        groups[Self.group(key.name)]?[key.name]?.accepted = status["acceptedNames"] ?? [:]
+        groups[Self.group(key.name)]?.set(Self.accepted(status), for: key.name)
         if status == definition.status, definition.isBeingDeleted,
             definition.finalizers.contains(ResourceKind.definitionFinalizer),
             deleteObjects(of: definition, &plan, context)
@@ -89,13 +106,15 @@ public struct DefinitionController: Reconciler {
         return (value.arrayValue ?? [value]).map { marker + $0.description }
     }
 
-    private func takenNames(besides name: String) -> Set<String> {
-        let group: String = Self.group(name)
-        var owners: [JSON] = groups[group]?.filter { $0.key != name }.map { $1.accepted } ?? []
-        for kind in Kinds.builtIn where kind.group == group {
-            owners.append(["plural": .string(kind.plural), "kind": .string(kind.kind)])
+    private static func accepted(_ status: JSON) -> Set<String> {
+        Set(nameKeys.flatMap { claims(status["acceptedNames"] ?? .null, $0) })
+    }
+
+    private static func builtInNames(in group: String) -> [String] {
+        Kinds.builtIn.filter { $0.group == group }.flatMap { (kind: ResourceKind) -> [String] in
+            let names: JSON = ["plural": .string(kind.plural), "kind": .string(kind.kind)]
+            return nameKeys.flatMap { claims(names, $0) }
         }
-        return Set(owners.flatMap { names in Self.nameKeys.flatMap { Self.claims(names, $0) } })
     }
 
     private func status(of definition: Object, now: WallTime) -> JSON {
@@ -108,10 +127,14 @@ public struct DefinitionController: Reconciler {
         // A definition that was restored from history comes back with its last conditions.
         if !definition.isBeingDeleted { status.removeCondition("Terminating") }
         let wanted: JSON = definition.spec["names"] ?? [:]
-        let taken: Set<String> = takenNames(besides: definition.name)
+        let group: Group? = groups[Self.group(definition.name)]
+        let builtIn: [String] = Self.builtInNames(in: Self.group(definition.name))
+        func isTaken(_ name: String) -> Bool {
+            builtIn.contains(name) || group?.isTaken(name, besides: definition.name) == true
+        }
         var conflict: (reason: String, message: String)? = nil
         for key in Self.nameKeys {
-            if let name: String = Self.claims(wanted, key).first(where: taken.contains) {
+            if let name: String = Self.claims(wanted, key).first(where: isTaken) {
                 let reason: String = "\(key.prefix(1).uppercased())\(key.dropFirst())Conflict"
                 conflict = (reason, "\(name) is already in use")
             } else {

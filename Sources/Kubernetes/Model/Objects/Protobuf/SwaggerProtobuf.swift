@@ -4,13 +4,35 @@ public import Documents
 /// An OpenAPI v2 document as the `openapi.v2.Document` message, the only form that client-go reads.
 /// It covers the keywords that the API server generates.
 public enum SwaggerProtobuf {
-    public static func encode(_ document: JSON) -> Bytes {
+    /// The document's members before its paths.
+    public static func head(_ document: JSON) -> Bytes {
         var writer = ProtobufWriter()
         writer.texts(document, ["swagger": 1])
         writer.message(2) { $0.texts(document["info"] ?? .null, ["title": 1, "version": 2]) }
-        writer.message(8) { $0.named(2, document["paths"]) { $0.pathItem($1) } }
-        writer.message(9) { $0.named(1, document["definitions"]) { $0.schema($1) } }
         return writer.bytes
+    }
+
+    /// The two long members. Each is its `opening`, followed by any number of `entries`.
+    public enum Section: Int, Sendable {
+        case paths = 8
+        case definitions = 9
+
+        /// What stands before entries of this total size.
+        public func opening(byteCount: Int) -> Bytes {
+            var writer = ProtobufWriter()
+            writer.beginElement(rawValue, count: byteCount)
+            return writer.bytes
+        }
+
+        /// Encodes the members of a JSON object.
+        public func entries(_ members: JSON) -> Bytes {
+            var writer = ProtobufWriter()
+            switch self {
+            case .paths: writer.named(2, members) { $0.pathItem($1) }
+            case .definitions: writer.named(1, members) { $0.schema($1) }
+            }
+            return writer.bytes
+        }
     }
 }
 

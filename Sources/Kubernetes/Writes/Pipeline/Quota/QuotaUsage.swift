@@ -21,8 +21,8 @@ enum QuotaUsage {
     static func kind(using name: String) -> ResourceKind? {
         if name.hasPrefix("count/") {
             let plural = String(name.dropFirst(6))
-            return Kinds.all.first {
-                $0.isNamespaced && $0 != .event && $0.qualifiedPlural == plural
+            return Kinds.registry.storedKind(qualifiedPlural: plural).flatMap {
+                $0.isNamespaced && $0 != .event ? $0 : nil
             }
         }
         if let kind = plainCounts.first(where: { $0.plural == name }) { return kind }
