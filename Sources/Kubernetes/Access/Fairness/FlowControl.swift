@@ -71,8 +71,9 @@ public final class FlowControl: Sendable {
     public func configure(_ objects: [Object]) {
         let levels: [Object] = objects.filter { $0.kind == .priorityLevelConfiguration }
         let limits: [String: PriorityLevel.Limits] = Self.limits(of: levels)
+        let known = Dictionary(grouping: schemas.withLock { $0.all }, by: { $0.name })
         let sorted: [FlowSchema] = objects.filter { $0.kind == .flowSchema }
-            .compactMap { FlowSchema($0, levels: levels) }
+            .compactMap { FlowSchema($0, levels: levels, replacing: known[$0.name]?.first) }
             .sorted { ($0.precedence, $0.name) < ($1.precedence, $1.name) }
         let started: [Wakeup] = state.withLock { state in
             state.levels = state.levels.filter { !$0.value.isIdle }

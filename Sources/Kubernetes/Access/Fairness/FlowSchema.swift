@@ -80,9 +80,10 @@ final class FlowSchema: Sendable {
     let isExempt: Bool
     private let distinguisher: String
     private let rules: [Rule]
+    private let source: JSON
 
-    /// Nil if its priority level is missing.
-    init?(_ object: Object, levels: [Object]) {
+    /// Nil if its priority level is missing. It shares the rules of `old` if the spec is the same.
+    init?(_ object: Object, levels: [Object], replacing old: FlowSchema?) {
         let spec: FlowControlV1.FlowSchemaSpec = FlowControlV1.FlowSchema(object).spec
         guard let found = levels.first(where: { $0.name == spec.priorityLevelConfiguration.name })
         else { return nil }
@@ -93,7 +94,9 @@ final class FlowSchema: Sendable {
         levelUID = found.uid
         isExempt = FlowControlV1.PriorityLevelConfiguration(found).spec.type == "Exempt"
         distinguisher = spec.distinguisherMethod.type
-        rules = spec.rules.map { Rule($0) }
+        source = spec.json
+        rules =
+            old.flatMap { $0.source == spec.json ? $0.rules : nil } ?? spec.rules.map { Rule($0) }
     }
 
     func matches(_ user: UserInfo, _ request: AccessRequest) -> Bool {

@@ -1,4 +1,3 @@
-import Basics
 public import Identity
 public import ObjectCache
 public import Objects
@@ -10,18 +9,19 @@ import Store
 /// An allowed request reads only memory. Before a refusal the cache catches up with the store,
 /// so that a permission works as soon as its binding is created.
 public final class ClusterAuthorizer: Authorizer {
-    private struct Compiled: Sendable {
-        let version: UInt64
-        let policy: RBACPolicy
-    }
-
     private let cache: ObjectCache
-    private let compiled = Locked<Compiled?>(nil)
+    private let roles: CacheProjection<RBACPolicy>
     private let external: (any ExternalAccess)?
 
     public init(cache: ObjectCache, external: (any ExternalAccess)? = nil) {
         self.cache = cache
         self.external = external
+        roles = CacheProjection(cache, kinds: RBACPolicy.kinds, empty: RBACPolicy()) {
+            policy, changes in
+            for change in changes {
+                policy.replace(change.old?.transientObject, with: change.new?.transientObject)
+            }
+        }
     }
 
     var steps: [AuthorizerStep] { external?.authorizers ?? AuthorizerStep.standard }
@@ -30,12 +30,25 @@ public final class ClusterAuthorizer: Authorizer {
         try await decide(user, request).isAllowed()
     }
 
+    /// Why `decide` would allow the request, if memory alone tells. Nil is no refusal.
+    private func cachedReason(_ user: UserInfo, _ request: AccessRequest) -> String? {
+        if user.isMaster { return "member of system:masters" }
+        if Self.isPublic(request) { return "public path" }
+        for step in steps {
+            switch step {
+            case .node: if user.nodeName != nil { return nil }
+            case .rbac: return roles.cached?.reason(allowing: user, request)
+            case .external: return nil
+            }
+        }
+        return nil
+    }
+
     /// The verdict of the first authorizer that has one. Masters and health checks need none.
     public func decide(_ user: UserInfo, _ request: AccessRequest) async throws(APIError)
         -> AccessDecision
     {
-        if user.isMaster { return AccessDecision(allowing: "member of system:masters") }
-        if Self.isPublic(request) { return AccessDecision(allowing: "public path") }
+        if let reason = cachedReason(user, request) { return AccessDecision(allowing: reason) }
         var undecided = AccessDecision(.noOpinion)
         for step in steps {
             let decision: AccessDecision
@@ -67,10 +80,8 @@ public final class ClusterAuthorizer: Authorizer {
     /// The `rolesVersion` during which the nameless request is allowed with any name. Nil unless
     /// the cached roles allow it, without a read of the store or a webhook's answer.
     public func rolesVersion(allowing user: UserInfo, onAnyName request: AccessRequest) -> UInt64? {
-        guard let known: Compiled = compiled.withLock({ $0 }), known.version == rolesVersion,
-            known.policy.allows(user, onAnyName: request)
-        else { return nil }
-        return known.version
+        let version: UInt64? = rolesVersion
+        return roles.cached?.allows(user, onAnyName: request) == true ? version : nil
     }
 
     /// Why the Node authorizer allows the request; nil if it does not.
@@ -103,32 +114,17 @@ public final class ClusterAuthorizer: Authorizer {
     }
 
     func policy(_ freshness: ObjectCache.Freshness) async throws(APIError) -> RBACPolicy {
-        do throws(StoreError) {
-            if freshness != .cached { try await cache.synchronize(RBACPolicy.kinds, freshness) }
-            let version: UInt64? = cache.version(of: RBACPolicy.kinds)
-            if let known = compiled.withLock({ $0 }), known.version == version {
-                return known.policy
-            }
-            var objects: [Object] = []
-            for kind in RBACPolicy.kinds {
-                objects += try await cache.list(ObjectSelector(kind)).objects.compactMap {
-                    $0.object
-                }
-            }
-            let policy = RBACPolicy(objects)
-            if let version { compiled.withLock { $0 = Compiled(version: version, policy: policy) } }
-            return policy
-        } catch {
-            throw APIError(error)
-        }
+        do { return try await roles.value(freshness) } catch { throw APIError(error) }
     }
+
+    private static let probes: [String] = ["/healthz/", "/livez/", "/readyz/"]
 
     /// Health checks must answer while the store does not.
     private static func isPublic(_ request: AccessRequest) -> Bool {
         guard let path = request.path, request.verb == "get" || request.verb == "head" else {
             return false
         }
-        let probes: [String] = ["/healthz/", "/livez/", "/readyz/"]
-        return path == "/version" || probes.contains { (path + "/").hasPrefix($0) }
+        return path == "/version"
+            || probes.contains { path.hasPrefix($0) || path.utf8.elementsEqual($0.utf8.dropLast()) }
     }
 }

@@ -26,7 +26,8 @@ struct EscalationCheck: ValidatingAdmission {
         if let old = request.old, Self.substance(old.json) == Self.substance(request.object) {
             return
         }
-        let policy: RBACPolicy = try await authorizer.policy(.current)
+        let held: [PolicyRule] = try await authorizer.policy(.current)
+            .rules(of: request.user, in: request.namespace)
         let role: RBACV1.RoleRef = RBACV1.RoleBinding(request.object).roleRef
         let isBinding: Bool = request.kind == .roleBinding || request.kind == .clusterRoleBinding
         var roleKind: ResourceKind = request.kind
@@ -47,7 +48,7 @@ struct EscalationCheck: ValidatingAdmission {
         } else if Self.aggregates(request.object) || Self.aggregates(request.old?.json ?? .null) {
             granted = Self.everything
         }
-        try require(granted, within: policy.rules(of: request.user, in: request.namespace), request)
+        try require(granted, within: held, request)
     }
 
     private func require(

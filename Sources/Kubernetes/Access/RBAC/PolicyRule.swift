@@ -3,7 +3,7 @@ public import Identity
 import Views
 
 /// One rule of a Role or ClusterRole.
-public struct PolicyRule: Sendable {
+public final class PolicyRule: Sendable {
     public let json: JSON
     private let verbs: [String]
     private let groups: [String]
@@ -26,16 +26,36 @@ public struct PolicyRule: Sendable {
         RBACV1.Role(role).rules.map { PolicyRule($0.json) }
     }
 
+    /// Whether the rule grants the request. Names compare by their bytes. Does not allocate.
     public func allows(_ request: AccessRequest) -> Bool {
-        guard verbs.contains(request.verb) || verbs.contains("*") else { return false }
+        guard Self.includes(verbs, request.verb) else { return false }
         if let path = request.path {
-            return paths.contains { $0.hasSuffix("*") ? path.hasPrefix($0.dropLast()) : path == $0 }
+            return paths.contains {
+                $0.utf8.last == UInt8(ascii: "*")
+                    ? path.utf8.starts(with: $0.utf8.dropLast()) : path.hasSameBytes(as: $0)
+            }
         }
-        guard groups.contains(request.group) || groups.contains("*"),
-            names.isEmpty || names.contains(request.name)
+        guard Self.includes(groups, request.group),
+            names.isEmpty || names.contains(where: { $0.hasSameBytes(as: request.name) })
         else { return false }
-        if resources.contains(request.fullResource) || resources.contains("*") { return true }
-        return !request.subresource.isEmpty && resources.contains("*/" + request.subresource)
+        if request.subresource.isEmpty { return Self.includes(resources, request.resource) }
+        return resources.contains {
+            $0.hasSameBytes(as: "*") || Self.joins($0, request.resource, request.subresource)
+                || Self.joins($0, "*", request.subresource)
+        }
+    }
+
+    private static func includes(_ list: [String], _ name: String) -> Bool {
+        list.contains { $0.hasSameBytes(as: name) || $0.hasSameBytes(as: "*") }
+    }
+
+    /// Whether the text is `first/second`.
+    private static func joins(_ text: String, _ first: String, _ second: String) -> Bool {
+        guard text.utf8.count == first.utf8.count + 1 + second.utf8.count,
+            text.utf8.starts(with: first.utf8)
+        else { return false }
+        let rest: Substring.UTF8View = text.utf8.dropFirst(first.utf8.count)
+        return rest.first == UInt8(ascii: "/") && rest.dropFirst().elementsEqual(second.utf8)
     }
 
     /// Whether the rule includes a permission from `forEachPermission`, where no name means all.

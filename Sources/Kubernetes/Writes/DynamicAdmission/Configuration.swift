@@ -1,5 +1,8 @@
+import Basics
+import CustomSchemas
 import Documents
 import Kinds
+import ObjectCache
 import Objects
 import Views
 
@@ -15,47 +18,59 @@ final class Configuration: Sendable {
         .validatingAdmissionPolicy, .validatingAdmissionPolicyBinding,
         .validatingWebhookConfiguration,
     ]
+    static let empty: Configuration = Configuration([:])
 
-    /// Of the object cache.
-    let version: UInt64
-    /// What it was compiled from.
-    let objects: [Object]
+    /// One object with what is compiled from it. Configurations share it until the object changes.
+    private final class Source: Sendable {
+        let object: Object
+        let name: String
+        let policyName: String
+        let webhooks: [(spec: JSON, compiled: Webhook)]
+        private let policy: Lazy<Policy>
+        private let binding: Locked<PolicyBinding?> = Locked(nil)
+
+        init(_ object: Object, replacing old: Source?) {
+            self.object = object
+            name = object.name
+            policyName = PolicyBinding.Spec(object.spec).policyName
+            policy = old.flatMap { $0.object.spec == object.spec ? $0.policy : nil } ?? Lazy()
+            let known = [JSON: Webhook](old?.webhooks ?? []) { first, _ in first }
+            webhooks = AdmissionRegistrationV1.MutatingWebhookConfiguration(object).webhooks.map {
+                ($0.json, known[$0.json] ?? Webhook($0))
+            }
+        }
+
+        /// This binding of that policy.
+        func bound(to source: Source) -> PolicyBinding {
+            let policy: Policy = source.policy.value { Policy(spec: source.object.spec) }
+            if let known = binding.withLock({ $0 }), known.policy === policy { return known }
+            let made = PolicyBinding(object, policy)
+            binding.withLock { $0 = made }
+            return made
+        }
+    }
+
     let mutators: [Mutator]
     let validatingPolicies: [PolicyBinding]
     let validatingWebhooks: [Webhook]
-    /// By spec.
-    private let policies: [JSON: Policy]
-    private let webhooks: [JSON: Webhook]
+    private let sources: [BytesKey: Source]
 
     var isEmpty: Bool {
         mutators.isEmpty && validatingPolicies.isEmpty && validatingWebhooks.isEmpty
     }
 
-    /// The objects of each kind are sorted by name.
-    init(_ objects: [Object], version: UInt64, reusing previous: Configuration?) {
-        var policies: [JSON: Policy] = [:]
-        var known: [JSON: Webhook] = [:]
+    private init(_ sources: [BytesKey: Source]) {
+        let byKind: [ResourceKind: [Source]] = Dictionary(
+            grouping: sources.values.sorted { $0.name < $1.name }, by: { $0.object.kind })
         func webhooks(_ kind: ResourceKind) -> [Webhook] {
-            objects.filter { $0.kind == kind }
-                .flatMap { AdmissionRegistrationV1.MutatingWebhookConfiguration($0).webhooks }
-                .map { spec in
-                    let webhook: Webhook = previous?.webhooks[spec.json] ?? Webhook(spec)
-                    known[spec.json] = webhook
-                    return webhook
-                }
+            byKind[kind, default: []].flatMap { $0.webhooks }.map { $0.compiled }
         }
         func bound(_ kind: ResourceKind, by bindingKind: ResourceKind) -> [PolicyBinding] {
-            let bindings: [String: [Object]] = Dictionary(
-                grouping: objects.filter { $0.kind == bindingKind },
-                by: { PolicyBinding.Spec($0.spec).policyName })
-            var result: [PolicyBinding] = []
-            for object in objects where object.kind == kind {
-                guard let own: [Object] = bindings[object.name] else { continue }
-                let policy: Policy = previous?.policies[object.spec] ?? Policy(spec: object.spec)
-                policies[object.spec] = policy
-                result += own.map { PolicyBinding($0, policy) }
+            let bindings: [String: [Source]] = Dictionary(
+                grouping: byKind[bindingKind, default: []], by: { $0.policyName })
+            return byKind[kind, default: []].flatMap { policy in
+                bindings[policy.name, default: []].map { $0.bound(to: policy) }
             }
-            return result
         }
         let mutating: [PolicyBinding] = bound(
             .mutatingAdmissionPolicy, by: .mutatingAdmissionPolicyBinding)
@@ -65,9 +80,17 @@ final class Configuration: Sendable {
         validatingPolicies = bound(
             .validatingAdmissionPolicy, by: .validatingAdmissionPolicyBinding)
         validatingWebhooks = webhooks(.validatingWebhookConfiguration)
-        self.policies = policies
-        self.webhooks = known
-        self.version = version
-        self.objects = objects
+        self.sources = sources
+    }
+
+    func holds(_ key: Bytes) -> Bool { sources[BytesKey(key)] != nil }
+
+    /// With these objects replaced, or removed for nil. Nothing else is compiled again.
+    func applying(_ changes: [(key: Bytes, value: Object?)]) -> Configuration {
+        var changed: [BytesKey: Source] = sources
+        for (key, object) in changes {
+            changed[BytesKey(key)] = object.map { Source($0, replacing: sources[BytesKey(key)]) }
+        }
+        return Configuration(changed)
     }
 }

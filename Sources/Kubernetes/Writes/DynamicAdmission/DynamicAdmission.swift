@@ -16,9 +16,7 @@ public final class DynamicAdmission: MutatingAdmission, ValidatingAdmission {
     private let backends: BackendClient
     private let authorizer: ClusterAuthorizer
     private let log: Logger
-    private let compiled: Locked<Configuration?> = Locked(nil)
-    /// Held while compiling, so that the writes that notice a change compile it only once.
-    private let compiling: Locked<Void> = Locked(())
+    private let compiled: CacheProjection<Configuration>
 
     public init(
         cache: ObjectCache, backends: BackendClient, log: Logger
@@ -27,13 +25,14 @@ public final class DynamicAdmission: MutatingAdmission, ValidatingAdmission {
         self.backends = backends
         self.log = log
         authorizer = ClusterAuthorizer(cache: cache)
+        compiled = CacheProjection(cache, kinds: Configuration.kinds, empty: .empty) {
+            configuration, changes in
+            configuration = configuration.applying(changes.map { ($0.latest.key, $0.new?.object) })
+        }
     }
 
     /// False if it is known that there are no webhooks or bound policies.
-    public var mayApply: Bool {
-        guard let known: Configuration = compiled.withLock({ $0 }) else { return true }
-        return !known.isEmpty || known.version != cache.version(of: Configuration.kinds)
-    }
+    public var mayApply: Bool { compiled.cached?.isEmpty != true }
 
     /// The configuration itself is exempt, so that a broken one can always be repaired.
     public func handles(_ request: AdmissionRequest) -> Bool {
@@ -89,36 +88,11 @@ public final class DynamicAdmission: MutatingAdmission, ValidatingAdmission {
         let stored: Configuration = try await current()
         guard !session.admissionOverrides.isEmpty else { return stored }
         return session.memo {
-            let objects: [Object] = stored.objects.compactMap { (object: Object) -> Object? in
-                guard let other: Object? = session.admissionOverrides[object.key] else {
-                    return object
-                }
-                return other
-            }
-            return Configuration(objects, version: stored.version, reusing: stored)
+            stored.applying(session.admissionOverrides.filter { stored.holds($0.key) })
         }
     }
 
     private func current() async throws(APIError) -> Configuration {
-        let version: UInt64? = cache.version(of: Configuration.kinds)
-        let known: Configuration? = compiled.withLock { $0 }
-        if let known, known.version == version { return known }
-        var objects: [Object] = []
-        do throws(StoreError) {
-            for kind in Configuration.kinds {
-                objects += try await cache.list(ObjectSelector(kind)).objects.compactMap {
-                    $0.object
-                }
-            }
-        } catch {
-            throw APIError(error)
-        }
-        return compiling.withLock { [objects] _ in
-            let latest: Configuration? = compiled.withLock { $0 }
-            if let latest, latest.version == version { return latest }
-            let configuration = Configuration(objects, version: version ?? 0, reusing: latest)
-            compiled.withLock { $0 = configuration }
-            return configuration
-        }
+        do { return try await compiled.value(.cached) } catch { throw APIError(error) }
     }
 }

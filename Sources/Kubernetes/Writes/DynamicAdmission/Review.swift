@@ -28,7 +28,7 @@ final class Review {
         self.backends = backends
         self.authorizer = authorizer
         self.log = log
-        versions = [request.requestKind] + Kinds.served.filter { $0.storageKind == request.kind }
+        versions = [request.requestKind] + Kinds.registry.servedVersions(of: request.kind)
     }
 
     /// Runs each mutator once. Returns the reinvocable ones that a later one's change followed.

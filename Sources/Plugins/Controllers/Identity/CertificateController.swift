@@ -18,6 +18,8 @@ struct CertificateController: Reconciler {
 
     let component = "certificate-controller"
     private let authority: CertificateAuthority
+    /// Of the cluster scope only.
+    private var policy: RBACPolicy = RBACPolicy()
 
     init(authority: CertificateAuthority) { self.authority = authority }
 
@@ -25,11 +27,12 @@ struct CertificateController: Reconciler {
         [.certificateSigningRequest, .clusterRole, .clusterRoleBinding]
     }
 
-    func observe(
+    mutating func observe(
         _ change: Change, in view: borrowing ClusterView, now: WallTime, dirty: inout DirtyKeys
     ) {
         if change.kind == .certificateSigningRequest { dirty.mark(change.reference) }
         guard change.kind == .clusterRoleBinding || change.kind == .clusterRole else { return }
+        policy.replace(change.old, with: change.new)
         for object in view.all(.certificateSigningRequest)
         where Request(object).status.conditions.isEmpty {
             dirty.mark(object)
@@ -87,7 +90,6 @@ struct CertificateController: Reconciler {
     ) -> String? {
         // The new certificate would lack the group by which a removed host is refused.
         if spec.groups.contains(where: { $0.hasPrefix("martlet:host:") }) { return nil }
-        let policy = RBACPolicy(view.all(.clusterRole) + view.all(.clusterRoleBinding))
         let user = UserInfo(name: spec.username, groups: spec.groups)
         let kind: ResourceKind = .certificateSigningRequest
         var access = AccessRequest(
