@@ -14,8 +14,7 @@ struct ListCursor: Sendable {
     let selection: Selection
     let options: ResourceVersionOptions
     let representer: Representer
-    /// The sources, in the order in which they are used. The first is in the served version.
-    var read: ArraySlice<StoredItem> = []
+    /// The sources, in the order in which they are used.
     var cached: ArraySlice<CachedObject> = []
     var fetched: ArraySlice<KeyValue> = []
     var unfetched: RangePages?
@@ -29,19 +28,18 @@ struct ListCursor: Sendable {
     }
 
     var isAtEnd: Bool {
-        read.isEmpty && cached.isEmpty && fetched.isEmpty && unfetched?.request == nil
+        cached.isEmpty && fetched.isEmpty && unfetched?.request == nil
     }
 
     /// Whether encoding the rest could hold up an event loop.
     var isLong: Bool {
-        unfetched != nil || !read.isEmpty || cached.count + fetched.count > 16
+        unfetched != nil || cached.count + fetched.count > 16
             || cached.contains { $0.valueBytes > 32 << 10 }
             || fetched.contains { $0.value.count > 32 << 10 }
     }
 
     /// Items in the served version. May be empty before the end.
     mutating func next() async throws(APIError) -> [ReadItem] {
-        if !read.isEmpty { return Self.take(&read) { $0.stored.value.count }.map(ReadItem.init) }
         if cached.isEmpty, fetched.isEmpty, let request: RangeRequest = unfetched?.request {
             let response = try await service.firstRange(request, options, isPinned: true)
             fetched = response.keyValues.filter(selection.matches)[...]
@@ -52,14 +50,6 @@ struct ListCursor: Sendable {
             ? Self.take(&fetched) { $0.value.count }.map(ReadItem.init)
             : Self.take(&cached) { $0.valueBytes }.map(ReadItem.init)
         return try await selection.presented(items, by: representer)
-    }
-
-    mutating func all() async throws(APIError) -> [StoredItem] {
-        var items: [StoredItem] = []
-        while !isAtEnd {
-            for item in try await next() { items.append(try item.stored(as: selection.kind)) }
-        }
-        return items
     }
 
     private static func take<Item>(_ items: inout ArraySlice<Item>, size: (Item) -> Int)

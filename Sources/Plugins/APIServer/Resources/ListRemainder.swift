@@ -82,7 +82,7 @@ struct ListRemainder: Sendable {
         var isHolding: Bool = true
         while !ahead.isAtEnd {
             if Task.isCancelled { throw .timeout("the list was cancelled") }
-            if notesSizes, ahead.read.isEmpty, let known: Int = ahead.cached.first?.protobufBytes {
+            if notesSizes, let known: Int = ahead.cached.first?.protobufBytes {
                 ahead.cached.removeFirst()
                 bytesLeft += ProtobufWriter.elementBytes(known)
                 isHolding = false

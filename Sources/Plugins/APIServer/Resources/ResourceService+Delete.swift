@@ -39,23 +39,29 @@ extension ResourceService {
         return options
     }
 
-    /// Deletes what is selected, one by one: what is gone already is no error.
+    /// Deletes what is selected, one by one: what is gone already is no error. Like
+    /// kube-apiserver, it answers with the list that it worked from.
     func deleteCollection(_ context: RequestContext) async throws(APIError) -> APIResponse {
         let options = try deleteOptions(context)
         let write = try context.writeOptions()
-        var (page, cursor): (Page, ListCursor) = try await open(context)
-        var deleted: [StoredItem] = []
-        for item in try await cursor.all() {
-            let object = try item.object()
+        let (page, cursor): (Page, ListCursor) = try await open(context)
+        // All names are read first, so that a compaction cannot end the deletion halfway.
+        var names: [(namespace: String, name: String)] = []
+        var ahead: ListCursor = cursor
+        while !ahead.isAtEnd {
+            for item in try await ahead.next() {
+                let object: Object = try item.stored(as: context.kind).object()
+                names.append((object.namespace, object.name))
+            }
+        }
+        for (namespace, name) in names {
             do {
-                let result = try await pipeline.delete(
-                    object.kind, namespace: object.namespace, name: object.name, options, write)
-                deleted.append(try context.item(result))
+                _ = try await pipeline.delete(
+                    context.kind.storageKind, namespace: namespace, name: name, options, write)
             } catch {
                 if error.code != 404 { throw error }
             }
         }
-        cursor.read = deleted[...]
         return try await respond(
             cursor,
             metadata: ["resourceVersion": .string(String(page.revision))])

@@ -21,7 +21,9 @@ extension Abridgement {
         let standIn: ResourceKind? = GatewayAPI.standIn(for: kind)
         if standIn == GatewayAPI.gateway || standIn == GatewayAPI.gatewayClass { return false }
         // Autoscalers and disruption budgets read replicas.
-        return !Kinds.registry.servedVersions(of: kind).contains { $0.hasSubresource(.scale) }
+        return !Kinds.registry.kinds(inGroup: kind.group).contains {
+            $0.hasSubresource(.scale) && $0 == kind
+        }
     }
 
     private static func isRead(
