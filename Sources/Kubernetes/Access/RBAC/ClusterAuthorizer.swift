@@ -31,7 +31,7 @@ public final class ClusterAuthorizer: Authorizer {
     }
 
     /// Why `decide` would allow the request, if memory alone tells. Nil is no refusal.
-    private func cachedReason(_ user: UserInfo, _ request: AccessRequest) -> String? {
+    public func cachedReason(_ user: UserInfo, _ request: AccessRequest) -> String? {
         if user.isMaster { return "member of system:masters" }
         if Self.isPublic(request) { return "public path" }
         for step in steps {

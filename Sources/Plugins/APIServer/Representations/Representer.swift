@@ -159,6 +159,8 @@ struct Representer: Sendable {
         let key: RepresentationCache.Key = key(form, item)
         if let known: Bytes = cache.find(key) { return known }
         let made: Bytes = try make(form, item, memo)
+        // Keeping a small form costs a get more than a later one is likely to save.
+        if use == .get, made.count < 2048 { return made }
         if use != .event { cache.keep(made, for: key, isListed: use == .list) }
         return made
     }

@@ -7,6 +7,8 @@ final class ResourceTarget: Sendable {
     let kind: ResourceKind
     let isCustom: Bool
     let representation: Representation
+    /// For a get.
+    let representer: Representer
     /// Why it is not served. Only an authorized client is told.
     let fault: APIError?
     let isBrief: Bool
@@ -14,7 +16,8 @@ final class ResourceTarget: Sendable {
     let readsObject: Bool
 
     init(
-        _ kind: ResourceKind, _ info: RequestInfo, _ head: HTTPRequestHead, _ query: QueryParameters
+        _ kind: ResourceKind, _ info: RequestInfo, _ head: HTTPRequestHead,
+        _ query: QueryParameters, _ cache: RepresentationCache
     ) {
         var wanted: Representation = .json
         var fault: APIError?
@@ -30,6 +33,7 @@ final class ResourceTarget: Sendable {
             fault = error
         }
         (self.kind, self.fault, representation) = (kind, fault, wanted)
+        representer = Representer(kind, as: wanted, cache: cache, for: .get)
         (isCustom, isBrief) = (kind.custom != nil, info.isBrief(kind))
         readsObject =
             fault == nil && info.verb == "get" && kind.isStored && kind != .componentStatus

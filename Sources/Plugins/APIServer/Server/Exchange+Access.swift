@@ -52,7 +52,14 @@ extension Exchange {
     func authorize() -> Step {
         // These calls authorize each object that they read or write.
         if info.isHistoryCall { return .next }
-        return plan.caller?.permission != nil && !hasWaited && audit == nil ? .next : .wait
+        // The plan does not say which binding allows this name, as an audit event does.
+        if plan.caller?.permission != nil, !hasWaited, audit?.record == nil { return .next }
+        let asked: AccessRequest = action
+        guard !asked.isInteractive,
+            let reason: String = server.access.authorizer.cachedReason(user, asked)
+        else { return .wait }
+        audit?.setDecision(isAllowed: true, reason: reason)
+        return .next
     }
 
     func waitForDecision() async throws(APIError) {

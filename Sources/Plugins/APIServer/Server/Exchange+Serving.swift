@@ -42,14 +42,18 @@ extension Exchange {
 
     func resolve() -> Step {
         guard let target else { return .wait }
-        return target.isCustom ? .wait : .next
+        guard target.isCustom else { return .next }
+        guard let newest: Int64 = server.service.store.newestRevision else { return .wait }
+        return server.customKinds.reflects(newest) && info.kind === target.kind ? .next : .wait
     }
 
     func waitForKind() async throws(APIError) {
         let kind: ResourceKind = try await withTaskExecutorPreference(offLoop()) {
             () async throws(APIError) in try await server.resolve(info, known: target?.kind)
         }
-        if kind !== target?.kind { target = ResourceTarget(kind, info, request.head, query) }
+        if kind !== target?.kind {
+            target = ResourceTarget(kind, info, request.head, query, server.service.representations)
+        }
     }
 
     /// The store answers a get by a callback, often before this returns.
@@ -98,25 +102,20 @@ extension Exchange {
 
     func present() throws(APIError) -> Step {
         guard let item, let target else { return .next }
-        if try target.kind.custom?.isCurrent(
-            item.stored(as: target.kind).stored, revision: item.revision) == false
+        if target.isCustom,
+            try target.kind.custom?.isCurrent(
+                item.stored(as: target.kind).stored, revision: item.revision) == false
         {
             return .wait
         }
-        response = APIResponse(body: try representer(target).body(item))
+        response = APIResponse(body: try target.representer.body(item))
         return .next
     }
 
     func waitForConversion() async throws(APIError) {
         guard let item, let target else { return }
-        let representer: Representer = representer(target)
+        let representer: Representer = target.representer
         response = APIResponse(body: try representer.body(await representer.presented([item])[0]))
-    }
-
-    private func representer(_ target: ResourceTarget) -> Representer {
-        Representer(
-            target.kind, as: target.representation, cache: server.service.representations, for: .get
-        )
     }
 
     func limitList() throws(APIError) -> Step {

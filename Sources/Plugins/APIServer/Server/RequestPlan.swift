@@ -67,7 +67,9 @@ final class RequestPlan: Sendable {
         (self.key, self.info, isStream) = (key, info, info.isStream)
         isImpersonating = head.headers.impersonatedUser != nil
         isOwnResource = info.target == .resource && info.group != UsageKinds.group
-        target = info.kind.map { ResourceTarget($0, info, head, query) }
+        target = info.kind.map {
+            ResourceTarget($0, info, head, query, server.service.representations)
+        }
         caller =
             isImpersonating || !server.options.plansAccess
             ? nil : Caller(head, info.action(query, target?.kind), server)
@@ -106,7 +108,7 @@ extension APIServer {
     }
 
     /// Whether the token, roles, FlowSchemas and definition behind a permission are as they were.
-    func holds(_ plan: RequestPlan) -> Bool {
+    private func holds(_ plan: RequestPlan) -> Bool {
         guard let caller: RequestPlan.Caller = plan.caller, let permission = caller.permission
         else { return false }
         if let token = caller.token, !access.tokens.holds(token, now: .now()) { return false }
