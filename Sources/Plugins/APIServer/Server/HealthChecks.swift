@@ -18,7 +18,7 @@ struct HealthChecks: Sendable {
     }
 
     func respond(_ info: RequestInfo, _ query: QueryParameters) async -> APIResponse {
-        let parts = info.path.split(separator: "/").map(String.init)
+        let parts = info.path.fields(separator: "/")
         let endpoint = parts.first ?? ""
         let only: String? = parts.count > 1 ? parts.dropFirst().joined(separator: "/") : nil
         let excluded = query.all("exclude")
@@ -29,7 +29,7 @@ struct HealthChecks: Sendable {
             }
             checks.append(Check(name: "etcd", failure: failure))
         }
-        checks += startupChecks(endpoint)
+        if !checks.contains(where: { $0.name == only }) { checks += startupChecks(endpoint) }
         if let only {
             guard let check = checks.first(where: { $0.name == only }) else {
                 return .text("404 page not found\n", status: 404)
