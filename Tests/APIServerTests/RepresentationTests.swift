@@ -149,3 +149,18 @@ func `Every form shows every change`(kind: ResourceKind, cacheBytes: Int) async 
         try await cluster.check(TestCluster.pods + "?limit=9", .pod, shows: cluster.decoded(.pod))
     }
 }
+
+@Test func `A large write leaves its protobuf for reads, unless it is a dry run`() async throws {
+    let cache = RepresentationCache()
+    let cluster = try await TestCluster(representations: cache)
+    let path = TestCluster.configMaps
+    try await cluster.create(path, TestCluster.configMap("m"))
+    let large = TestCluster.configMap(
+        "m", [:], ["a": .string(String(repeating: "x", count: 40_000))])
+    for query in ["?dryRun=All", ""] {
+        #expect(
+            await cluster.ask("PUT", path + "/m" + query, large, accept: protobuf).status == 200)
+        #expect((cache.byteCount > 40_000) == query.isEmpty)
+        try await cluster.check(path + "?limit=9", .configMap, shows: cluster.decoded(.configMap))
+    }
+}

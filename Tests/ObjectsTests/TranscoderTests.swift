@@ -93,10 +93,11 @@ private struct DocumentMaker {
         }
     }
 
-    @Test func everyListHasItsItemsInField2() {
+    @Test func metadataAndItemsHaveTheSameNumbersInEveryKind() {
         for kind in Kinds.served where kind.custom == nil && kind.isStored {
             let list = Schema.message(apiVersion: kind.apiVersion, kind: kind.listKind)
             #expect(list?.property("items")?.number == 2, "\(kind)")
+            #expect(Schema.message(of: kind).property("metadata")?.number == 1, "\(kind)")
         }
     }
 

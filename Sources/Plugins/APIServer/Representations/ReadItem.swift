@@ -29,8 +29,8 @@ struct ReadItem: Sendable {
     }
 
     /// The result of a write, or a computed object.
-    init(_ item: StoredItem) {
-        (key, revision, shownRevision) = ([], item.revision, item.revision)
+    init(_ item: StoredItem, key: Bytes = []) {
+        (self.key, revision, shownRevision) = (key, item.revision, item.revision)
         source = .verified(item.stored.value)
     }
 

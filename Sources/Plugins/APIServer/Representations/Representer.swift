@@ -96,7 +96,15 @@ struct Representer: Sendable {
 
     private func message(_ item: ReadItem, _ memo: TranscodingMemo? = nil) throws(APIError) -> Bytes
     {
-        try bytes(wanted.form == .full ? .protobuf : .metadataProtobuf, item, memo)
+        if wanted.form == .full { return try bytes(.protobuf, item, memo) }
+        // Field 1 of every stored kind is its metadata, which is all that this message has.
+        if kind.storageKind === kind, let whole: Bytes = cache?.find(key(.protobuf, item)) {
+            var reader = ProtobufReader(whole, in: whole.indices)
+            if case (1, .bytes(let metadata))? = try? reader.field() {
+                return Bytes(whole[..<metadata.upperBound])
+            }
+        }
+        return try bytes(.metadataProtobuf, item, memo)
     }
 
     private func text(_ item: ReadItem, withHeaders: Bool) throws(APIError) -> Bytes {

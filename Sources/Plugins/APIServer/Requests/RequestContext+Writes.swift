@@ -1,3 +1,4 @@
+import Basics
 import Documents
 import HTTP
 import Identity
@@ -124,7 +125,14 @@ extension RequestContext {
     }
 
     func response(_ result: WriteResult, status: Int = 200) throws(APIError) -> APIResponse {
-        APIResponse(status: status, body: try representation.body(try item(result)))
+        // Watches and lists will want the same bytes, which for a large object are costly to make.
+        let isKept: Bool =
+            result.value.count > 32 << 10 && info.verb != "delete" && !result.isGone
+            && !query.has("dryRun")
+        let representer = Representer(
+            kind, as: representation, cache: isKept ? representations : nil, for: .get)
+        let body: Bytes = try representer.body(ReadItem(item(result), key: result.key))
+        return APIResponse(status: status, body: body)
             .warning(result.warnings)
     }
 }

@@ -11,10 +11,11 @@ final class RequestContext: Sendable {
     let identity: Identity
     let representation: Representation
     let kind: ResourceKind
+    let representations: RepresentationCache
 
     init(
         info: RequestInfo, query: QueryParameters, request: HTTPRequest, identity: Identity,
-        representation: Representation, kind: ResourceKind
+        representation: Representation, kind: ResourceKind, representations: RepresentationCache
     ) {
         self.info = info
         self.query = query
@@ -22,6 +23,7 @@ final class RequestContext: Sendable {
         self.identity = identity
         self.representation = representation
         self.kind = kind
+        self.representations = representations
     }
 
     var body: Bytes { request.body }

@@ -16,7 +16,7 @@ extension Representation {
         }
     }
 
-    /// A response with the result of a write, or with a computed object.
+    /// A response with a computed object.
     func body(_ item: StoredItem) throws(APIError) -> Bytes {
         try Representer(item.kind, as: self, cache: nil, for: .get).body(ReadItem(item))
     }

@@ -58,7 +58,7 @@ extension ResourceService {
         if options.version == 0, token == nil { limit = 0 }
         if let token {
             guard !token.isExpired(now: .now()) else { throw token.expiry }
-        } else if selection.isSelective || isCached(selection, limit: limit),
+        } else if selection.isSelective || prefersCache(cursor, limit: limit),
             options.exactVersion(limit: limit) == nil,
             let list: CachedList = try await cachedList(selection, options)
         {
@@ -77,13 +77,16 @@ extension ResourceService {
         }
     }
 
-    /// Whether a whole collection is in memory already, where it costs less to read.
-    /// The cache sorts all of it, which does not pay for a small part.
-    private func isCached(_ selection: Selection, limit: Int64) -> Bool {
-        let selector: ObjectSelector = selection.selector
-        guard selection.isEverything, store.newestRevision != nil,
-            let count: Int = cache.followedCount(selector.kind, namespace: selector.namespace)
-        else { return false }
+    /// Whether a whole collection costs less to read from the cache. That sorts all of it, which
+    /// does not pay for a small part.
+    private func prefersCache(_ cursor: ListCursor, limit: Int64) -> Bool {
+        let selector: ObjectSelector = cursor.selection.selector
+        guard cursor.selection.isEverything, store.newestRevision != nil else { return false }
+        guard let count: Int = cache.followedCount(selector.kind, namespace: selector.namespace)
+        else {
+            // This loads the kind. The store would be read twice, and a watch usually follows.
+            return limit == 0 && cursor.representer.wanted.media == .protobuf
+        }
         return limit == 0 || count <= 8 * limit
     }
 

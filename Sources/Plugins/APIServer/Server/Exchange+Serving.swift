@@ -89,7 +89,8 @@ extension Exchange {
         if plan.isStream { request.head.headers.removeCredentials() }
         let context = RequestContext(
             info: info, query: query, request: request, identity: Identity(info: user),
-            representation: target.representation, kind: target.kind)
+            representation: target.representation, kind: target.kind,
+            representations: server.service.representations)
         let writer: HTTPResponseWriter? = plan.isStream ? self.writer() : nil
         if target.isBrief, request.body.count <= Self.briefBodyBytesMax {
             response = try await server.service.handle(context, writer)
