@@ -64,21 +64,19 @@ extension Exchange {
         var range = RangeRequest(.key(target.kind.key(namespace: info.namespace, name: info.name)))
         range.isSerializable = try query["resourceVersion"].map(parsedResourceVersion) == 0
         assertOwner(isOnLoop)
-        LoopExecutor.run(on: stream) {
-            server.service.store.range(range) { [self] result in
-                do throws(APIError) {
-                    let read: RangeResponse = try result.mapError { APIError($0) }.get()
-                    guard let found: KeyValue = read.keyValues.first else {
-                        throw APIError.notFound(target.kind, info.name)
-                    }
-                    item = ReadItem(found)
-                    proceed()
-                } catch {
-                    proceed(after: error)
-                }
-            }
-        }
+        LoopExecutor.run(on: stream) { server.service.store.range(range) { self.received($0) } }
         return .handedOver
+    }
+
+    private func received(_ result: Result<RangeResponse, StoreError>) {
+        switch result {
+        case .failure(let error): proceed(after: APIError(error))
+        case .success(let read) where read.keyValues.isEmpty:
+            proceed(after: target.map { .notFound($0.kind, info.name) })
+        case .success(let read):
+            item = ReadItem(read.keyValues[0])
+            proceed()
+        }
     }
 
     func waitForHandler() async throws(APIError) {

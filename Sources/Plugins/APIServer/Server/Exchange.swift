@@ -1,3 +1,4 @@
+import Audit
 import Basics
 import Fairness
 import HTTP
@@ -42,6 +43,7 @@ final class Exchange: HTTPRequestReceiver, @unchecked Sendable {
     let plan: RequestPlan
     let info: RequestInfo
     let audit: RequestAudit?
+    /// Nil for a stream, and without a valid timeout.
     let deadline: RequestDeadline?
     var request: HTTPRequest
     /// Nil while the user is that of the plan.
@@ -68,8 +70,13 @@ final class Exchange: HTTPRequestReceiver, @unchecked Sendable {
         query = QueryParameters(request.head.query)
         (plan, info) = server.plan(request.head, query)
         target = plan.target
-        audit = RequestAudit(server.options.auditLog, request, info)
-        deadline = RequestDeadline(query, info)
+        if let log: AuditLog = server.options.auditLog {
+            audit = RequestAudit(log, request, info)
+        } else {
+            audit = nil
+        }
+        let timeout: UInt64? = plan.isStream ? nil : try? query.timeoutMilliseconds()
+        deadline = timeout.map { RequestDeadline(milliseconds: $0) }
     }
 
     var user: UserInfo { authenticated ?? plan.caller?.user ?? .anonymous }

@@ -25,8 +25,7 @@ final class RequestAudit {
     /// Nil until the user is known, and if the policy leaves the request out.
     private(set) var record: AuditRecord?
 
-    init?(_ log: AuditLog?, _ request: HTTPRequest, _ info: RequestInfo) {
-        guard let log else { return nil }
+    init(_ log: AuditLog, _ request: HTTPRequest, _ info: RequestInfo) {
         self.log = log
         self.request = request
         self.info = info

@@ -24,13 +24,7 @@ final class RequestDeadline: Sendable {
 
     var hasPassed: Bool { state.withLock { $0.hasPassed } }
 
-    /// Nil for a stream, and for a request without a valid timeout.
-    init?(_ query: QueryParameters, _ info: RequestInfo) {
-        guard let milliseconds: UInt64 = try? query.timeoutMilliseconds(), !info.isStream else {
-            return nil
-        }
-        self.milliseconds = milliseconds
-    }
+    init(milliseconds: UInt64) { self.milliseconds = milliseconds }
 
     /// Starts the timer, unless the request has ended. The work must `claim` before it answers.
     func enforce(on stream: any HTTPServerStream, cancel: @escaping @Sendable () -> Void) {
