@@ -16,7 +16,9 @@ extension APIResponse {
     /// Sends all of the response. Encoding and compression leave the event loop.
     func stream(to writer: HTTPResponseWriter) async throws(APIError) {
         if isOnePiece { return send(to: writer) }
-        try await withTaskExecutorPreference(offLoop()) { () async throws(APIError) in
+        // A list copies its pieces on the core that encrypts them, and leaves for each batch.
+        try await withTaskExecutorPreference(offLoop(if: isCompressed || remainder == nil)) {
+            () async throws(APIError) in
             try await sendInParts(to: writer)
         }
     }

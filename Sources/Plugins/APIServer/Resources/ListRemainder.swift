@@ -61,8 +61,9 @@ struct ListRemainder: Sendable {
                 offset = part.endIndex == element.count ? 0 : part.endIndex
                 if offset == 0 { elements.removeLast() }
             } else if !cursor.isAtEnd {
-                let items: [ReadItem] = try await cursor.next()
-                elements = try encode(items).reversed()
+                try await withTaskExecutorPreference(offLoop(if: cursor.isLong)) {
+                    () async throws(APIError) in try await encodeBatch()
+                }
             } else {
                 guard wanted.media != .protobuf || bytesLeft == 0 else {
                     throw .internalError("the conversion webhook gave two results for one object")
@@ -73,6 +74,11 @@ struct ListRemainder: Sendable {
             }
         }
         return out
+    }
+
+    private mutating func encodeBatch() async throws(APIError) {
+        let items: [ReadItem] = try await cursor.next()
+        elements = try encode(items).reversed()
     }
 
     /// Goes over all items before any is sent: protobuf states a list's length first, and a failed
