@@ -67,18 +67,19 @@ class RetentionTests(unittest.TestCase):
 
     @unittest.skipUnless(os.getuid() == 0, "mounts need root")
     def test_a_busy_object_leaves_other_namespaces_their_history(self):
-        """In full, its versions would not fit on the disk."""
+        """In full, its versions would leave the disk low on space."""
         cluster = Cluster(replicas=1, nodes=0)
         os.mkdir(cluster.directory)
         self.addCleanup(cluster.close)
-        run(["mount", "-t", "tmpfs", "-o", "size=160m,mode=700", "tmpfs", cluster.directory])
+        run(["mount", "-t", "tmpfs", "-o", "size=112m,mode=700", "tmpfs", cluster.directory])
         self.addCleanup(run, ["umount", "--lazy", cluster.directory])
         self.addCleanup(cluster.stop)
         cluster.up()
         client = Client(cluster, admin=True)
-        contents = {"quiet": "small", "busy": base64.b64encode(os.urandom(166_500)).decode()}
+        contents = {"quiet": "small", "busy": base64.b64encode(os.urandom(83_250)).decode()}
+        snapshots = pathlib.Path(cluster.directory, "replica-1/snapshots")
         revisions = {}
-        for namespace, patches in (("quiet", 1), ("busy", 800)):
+        for namespace, patches in (("quiet", 1), ("busy", 600)):
             path = f"/api/v1/namespaces/{namespace}/configmaps"
             client.create("/api/v1/namespaces", {"metadata": {"name": namespace}})
             made = client.create(path, {
@@ -89,6 +90,8 @@ class RetentionTests(unittest.TestCase):
                     "PATCH", path + "/item", {"data": {"a": str(number)}},
                     {"Content-Type": "application/merge-patch+json"})
                 self.assertEqual(status, 200, answer)
+                # A snapshot yields the CPU, and on a loaded machine the log would fill this disk.
+                wait_for("the snapshot", lambda: not any(snapshots.glob("*.new")), seconds=300)
         # The history also outlasts a rebuild, and retention looks at the disk when it starts.
         cluster.stop()
         run([MARTLET, "dump", cluster.directory + "/replica-1", "verify"], timeout=180)

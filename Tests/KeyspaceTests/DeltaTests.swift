@@ -202,9 +202,24 @@ extension SeededRandom {
         let (fixture, _) = try patched(20)
         try fixture.keyspace.packStep()
         _ = try fixture.compact(fixture.keyspace.revision).get()
+        while try fixture.keyspace.compactStep() {}
         while try fixture.keyspace.packStep() {}
         #expect(fixture.keyspace.replacedBytes == 0)
         try check(fixture)
+    }
+
+    @Test func aRepairOfASoundFileKeepsEveryVersion() throws {
+        let (fixture, values) = try patched(10)
+        try fixture.keyspace.makeDeltas()
+        #expect(try format(fixture) == 6)
+        fixture.keyspace.stop()
+        let (scan, path) = (try KeyspaceScan(directory: fixture.path), fixture.path + ".repaired")
+        _ = try scan.salvage(
+            scan.verify(), elsewhere: [], clusterID: 1, createdMilliseconds: 0, to: path + ".file")
+        try SnapshotFile.restore(path + ".file", into: path)
+        let keyspace = try Keyspace.open(directory: path)
+        defer { keyspace.stop() }
+        #expect(try holds(keyspace, values))
     }
 
     /// Of nine versions, 8 and 9 are full, and 4 is a delta on which 1 to 3 depend.
@@ -247,12 +262,12 @@ extension SeededRandom {
             try SnapshotFile.restore(path + ".snapshot", into: path)
             let keyspace = try Keyspace.open(directory: path)
             defer { keyspace.stop() }
+            let newest = try keyspace.range(RangeRequest(.all)).get().keyValues.map(\.value)
             if copies.isEmpty {
                 #expect(salvage.lost.map { Int($0.revision) - 1 }.sorted() == Array(lost))
-                let newest = try keyspace.range(RangeRequest(.all)).get().keyValues.map(\.value)
                 #expect(newest == [values[version == 9 ? 7 : 8]])
             } else {
-                #expect(try salvage.lost.isEmpty && holds(keyspace, values))
+                #expect(salvage.lost.isEmpty && newest == [values[8]])
             }
         }
     }

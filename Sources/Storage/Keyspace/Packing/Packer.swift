@@ -63,6 +63,15 @@ final class Packer: Sendable {
         return true
     }
 
+    /// Prepares deltas on the caller's thread; nil if none are due.
+    func nextDeltas() throws(KeyspaceError) -> PackingScan.Batch? {
+        var scan: PackingScan = inner.withLock { $0.scan }
+        guard inner.withLock({ $0.largeUpdateAt }) > scan.deltasDoneAt else { return nil }
+        let batch = try readers.read { view throws(KeyspaceError) in try scan.nextDeltas(view) }
+        inner.withLock { $0.scan = scan }
+        return batch
+    }
+
     func stop() {
         var thread: WorkThread?
         inner.wakeAll { inner in
@@ -108,6 +117,16 @@ final class Packer: Sendable {
 }
 
 extension Keyspace {
+    /// Stores all deltas that are due, on the caller's thread. Only before the first `packStep`.
+    public func makeDeltas() throws(KeyspaceError) {
+        while let batch: PackingScan.Batch = try packer.nextDeltas() {
+            guard !batch.deltas.isEmpty else { continue }
+            try change(loadsPrevious: false) { applier throws(KeyspaceError) in
+                try applier.move(batch)
+            }
+        }
+    }
+
     /// Carries on with packing old records; true while there may be more. The caller only moves
     /// chunks that another thread has compressed. Nothing changes that a client can read.
     ///

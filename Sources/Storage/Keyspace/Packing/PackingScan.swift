@@ -50,15 +50,17 @@ struct PackingScan: Sendable {
 
     init(_ rules: PackingRules) { (self.rules, deltaScan) = (rules, DeltaScan(rules)) }
 
+    mutating func nextDeltas(_ view: StateView) throws(KeyspaceError) -> Batch {
+        let batch: Batch = try deltaScan.next(view)
+        if !batch.hasMore { deltasDoneAt = view.state.revision }
+        return batch
+    }
+
     /// The next step's chunks. A damaged one is an error, and is not packed.
     mutating func next(_ view: StateView, makesDeltas: Bool) throws(KeyspaceError) -> Batch {
-        var batch = Batch()
-        if makesDeltas {
-            batch = try deltaScan.next(view)
-            // That scan does not see what is packed, so it stays ahead.
-            if batch.hasMore { return batch }
-            deltasDoneAt = view.state.revision
-        }
+        var batch: Batch = makesDeltas ? try nextDeltas(view) : Batch()
+        // That scan does not see what is packed, so it stays ahead.
+        if batch.hasMore { return batch }
         guard try view.plainBytes() > rules.plainBytesMax else { return batch }
         let cursor = unsafe try view.cursor(view.tables.records)
         guard let newest = unsafe try cursor.last().flatMap({ unsafe RecordKey($0.key) }) else {

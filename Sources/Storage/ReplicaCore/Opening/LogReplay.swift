@@ -103,6 +103,8 @@ struct LogReplay {
         }
         guard !batch.isEmpty else { return }
         _ = try keyspace.apply(batch)
+        // Or the file would outgrow the one that it replaces by the size of the log.
+        try keyspace.makeDeltas()
         waitingBytes -= waiting[..<batch.count].reduce(0) { $0 + Self.size($1) }
         waiting.removeFirst(batch.count)
     }
