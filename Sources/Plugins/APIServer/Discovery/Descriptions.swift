@@ -10,11 +10,11 @@ enum Descriptions {
     private static let table: [String: String] = {
         var table: [String: String] = [:]
         var message: String = ""
-        for line in text.split(separator: "\n") {
-            let name = String(line.prefix { $0 != " " })
+        for line in Array(text.utf8).split(separator: UInt8(ascii: "\n")) {
+            let name = String(decoding: line.prefix { $0 != UInt8(ascii: " ") }, as: UTF8.self)
             if !name.hasPrefix(".") { message = name }
             let key: String = name.hasPrefix(".") ? message + name : name
-            table[key] = String(line.dropFirst(name.count + 1))
+            table[key] = String(decoding: line.dropFirst(name.utf8.count + 1), as: UTF8.self)
         }
         return table
     }()
