@@ -1,5 +1,6 @@
 """tools/bench scale at a very small size."""
 
+import json
 import pathlib
 import subprocess
 import sys
@@ -12,6 +13,7 @@ from cluster import BENCH_ENVIRONMENT
 TOOLS = pathlib.Path(__file__).resolve().parents[2] / "tools"
 sys.path.append(str(TOOLS / "benchmarks"))
 from ratio_plot import Ratio, plot  # noqa: E402
+from scale_pods import replicas_for, template  # noqa: E402
 
 
 class ScaleBenchmarkTests(unittest.TestCase):
@@ -24,7 +26,7 @@ class ScaleBenchmarkTests(unittest.TestCase):
         return done.stdout
 
     def test_rate_row(self):
-        self.assertRegex(self.bench("--rows=anti-affinity --pods=25"),
+        self.assertRegex(self.bench("--rows=anti-affinity --pods=25 --workloads=2"),
                          r"25 pods on 10 nodes, anti-affinity: Martlet [\d,]+ pods/s \(\d")
 
     def test_simulated_nodes_run_pods_through_the_gate(self):
@@ -32,6 +34,15 @@ class ScaleBenchmarkTests(unittest.TestCase):
         for text in ("10 nodes joined", "30 pods running and 30 available", "leadership lost: none",
                      "failed requests: 0 probes, 0 of nodes"):
             self.assertIn(text, out)
+        self.assertRegex(out, r"mean size of the first 30 pods: [78]\.\d KB")
+
+    def test_workloads_differ_and_repeat(self):
+        templates = [template(f"app-{number}") for number in range(200)]
+        self.assertEqual(templates[7], template("app-7"))
+        names = {json.dumps([variable["name"] for variable in one["spec"]["containers"][0]["env"]])
+                 for one in templates}
+        self.assertEqual(len(names), 200)
+        self.assertEqual([replicas_for(pods, 1000) for pods in (30, 7500, 150_000)], [1, 7, 100])
 
     def test_time_limit_reports_partial_progress(self):
         self.assertIn("stopped at the time limit",

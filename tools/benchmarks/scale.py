@@ -1,16 +1,19 @@
 """Pods created and bound per second, beside kube-apiserver, etcd, kube-scheduler and
 kube-controller-manager; and Martlet's time, memory and API latency with simulated nodes and
 running pods, also with Services and the hosts' network processes.
+Pods have about 8 KB, and differ between workloads.
 Every measurement gets a new cluster with one server."""
 
 import argparse
+import math
 import resource
 from pathlib import Path
 
 from ratio_plot import Ratio, plot
 from scale_capacity import NODE_LOAD, Load, measure_capacity
+from scale_pods import MOST_REPLICAS, replicas_for
 from scale_rate import measure_rate
-from scale_systems import REPLICAS, missing_peer, start_martlet, start_upstream
+from scale_systems import missing_peer, start_martlet, start_upstream
 
 RATE_ROWS = ["small", "plain", "spread", "anti-affinity"]
 CAPACITY_ROWS = {"tenth": 10, "full": 1, "services": 20}
@@ -24,10 +27,12 @@ def compare_rates(options: argparse.Namespace) -> bool:
         nodes = options.nodes // 10 if row == "small" else options.nodes
         rule = "plain" if row == "small" else row
         subject = f"{options.pods:,} pods on {nodes:,} nodes, {rule}"
-        ours[row] = measure_rate(start_martlet, nodes, options.pods, rule, options.seconds)
-        line = f"{subject}: Martlet {ours[row]}"
+        replicas = min(nodes, replicas_for(options.pods, options.workloads))
+        load = nodes, options.pods, replicas, rule, options.seconds
+        ours[row] = measure_rate(start_martlet, *load)
+        line = f"{math.ceil(options.pods / replicas):,} workloads, {subject}: Martlet {ours[row]}"
         if not options.martlet_only:
-            theirs = measure_rate(start_upstream, nodes, options.pods, rule, options.seconds)
+            theirs = measure_rate(start_upstream, *load)
             line += f", upstream {theirs}"
             # An unfinished run has also spent time on pods that it has not bound.
             if ours[row].bound == theirs.bound == options.pods:
@@ -49,8 +54,11 @@ def compare_sizes(options: argparse.Namespace) -> bool:
     for row, part in CAPACITY_ROWS.items():
         if row in options.rows:
             nodes, has_network = max(1, options.nodes // part), row == "services"
+            pods = nodes * options.pods_per_node
+            # A tenth has Deployments of the same size, so that the two rows show the growth.
+            replicas = replicas_for(pods if has_network else pods * part, options.workloads)
             runs[row] = measure_capacity(Load(
-                nodes, nodes * options.pods_per_node, options.in_flight,
+                nodes, pods, replicas, options.in_flight,
                 options.pod_traffic or has_network, has_network, options.capacity_seconds,
                 options.rest))
     tenth, full = runs.get("tenth"), runs.get("full")
@@ -68,7 +76,9 @@ def main(arguments: list[str]) -> int:
     parser.add_argument("--nodes", type=int, default=5000, help="default: %(default)s")
     parser.add_argument("--pods", type=int, default=5000,
                         help="pods in a rate row (default: %(default)s)")
-    parser.add_argument("--seconds", type=float, default=240,
+    parser.add_argument("--workloads", type=int, default=1000,
+                        help="least number of different Deployments (default: %(default)s)")
+    parser.add_argument("--seconds", type=float, default=900,
                         help="time limit of a rate row (default: %(default)s)")
     capacity = parser.add_argument_group("the rows tenth, full and services")
     capacity.add_argument("--pods-per-node", type=int, default=30, help="default: %(default)s")
@@ -77,7 +87,7 @@ def main(arguments: list[str]) -> int:
     capacity.add_argument("--pod-traffic", action="store_true",
                           help="also each pod's Pending status, token, reads and Events, "
                                "as the row services always has")
-    capacity.add_argument("--capacity-seconds", type=float, default=600,
+    capacity.add_argument("--capacity-seconds", type=float, default=3600,
                           help="time limit of a row (default: %(default)s)")
     capacity.add_argument("--rest", type=float, default=20,
                           help="seconds to go on after the last pod (default: %(default)s)")
@@ -87,10 +97,11 @@ def main(arguments: list[str]) -> int:
         parser.error(f"unknown row {min(unknown)!r}; choose from {', '.join(ROWS)}")
     if not (10 <= options.nodes <= 32768 and 1 <= options.pods_per_node <= 110):
         parser.error("it takes 10 to 32,768 nodes with 1 to 110 pods each")
-    if min(options.pods, options.seconds, options.capacity_seconds, options.rest) <= 0:
-        parser.error("--pods and all times must be positive")
-    if options.in_flight < REPLICAS:
-        parser.error(f"--in-flight must be at least {REPLICAS}, the size of a Deployment")
+    if min(options.pods, options.workloads, options.seconds, options.capacity_seconds,
+           options.rest) <= 0:
+        parser.error("--pods, --workloads and all times must be positive")
+    if options.in_flight < MOST_REPLICAS:
+        parser.error(f"--in-flight must be at least {MOST_REPLICAS}, the largest Deployment")
     most = resource.getrlimit(resource.RLIMIT_NOFILE)[1]
     resource.setrlimit(resource.RLIMIT_NOFILE, (most, most))
     if set(options.rows) & set(CAPACITY_ROWS) and not NODE_LOAD.exists():

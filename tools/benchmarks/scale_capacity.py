@@ -17,8 +17,8 @@ from typing import Any
 
 from cluster import MARTLET
 from crd import create
+from scale_pods import mean_size
 from scale_systems import (
-    REPLICAS,
     STORE_PORT,
     ControlPlane,
     Server,
@@ -42,6 +42,7 @@ PROBES = {
 class Load:
     nodes: int
     pods: int
+    replicas: int
     in_flight: int
     has_pod_traffic: bool
     # Services, a NetworkPolicy in each namespace, and the hosts' network processes.
@@ -181,15 +182,15 @@ def say(text: str) -> None:
 
 def fill(server: Server, nodes: Nodes, load: Load, deadline: float) -> int:
     """Creates Deployments as earlier pods start. Returns how many pods they count as available."""
-    for first in range(0, load.pods, REPLICAS):
-        if not nodes.reach("pods", first + REPLICAS - load.in_flight, deadline):
+    for first in range(0, load.pods, load.replicas):
+        if not nodes.reach("pods", first + load.replicas - load.in_flight, deadline):
             break
         namespace, name = f"load-{first // PODS_PER_NAMESPACE}", f"app-{first}"
         if load.has_network:
             create(server, f"/api/v1/namespaces/{namespace}/services", {
                 "metadata": {"name": name},
                 "spec": {"selector": {"app": name}, "ports": [{"port": 80, "targetPort": 8080}]}})
-        create(server, *deployment(namespace, name, min(REPLICAS, load.pods - first)))
+        create(server, *deployment(namespace, name, min(load.replicas, load.pods - first)))
     nodes.reach("pods", load.pods, deadline)
     while True:
         listed = server.send("GET", "/apis/apps/v1/deployments").body["items"]
@@ -212,7 +213,8 @@ def report(plane: ControlPlane, observer: Observer, load: Load) -> None:
 
 
 def measure_capacity(load: Load) -> Capacity:
-    print(f"capacity: {load.nodes:,} nodes, {load.pods:,} pods"
+    print(f"capacity: {load.nodes:,} nodes, {load.pods:,} pods "
+          f"of {math.ceil(load.pods / load.replicas):,} workloads"
           + (", Services and network processes" if load.has_network else ""), flush=True)
     with ExitStack() as stack:
         plane = start_martlet(stack)
@@ -250,6 +252,8 @@ def measure_capacity(load: Load) -> Capacity:
         say(f"at rest: {(plane.cpu_seconds() - sum(used.values())) / load.rest:.2f} cores; "
             f"{nodes.counts['heartbeats']:,} heartbeats in all")
         report(plane, observer, load)
+        sample = plane.connect(stack).send("GET", "/api/v1/pods?limit=3000").body["items"]
+        say(f"mean size of the first {len(sample):,} pods: {mean_size(sample)}")
         lost = sorted(name for name, _ in elected.items() - terms(plane).items())
         restarted = pids - set(plane.pids())
         say(f"leadership lost: {', '.join(lost) or 'none'} (of {', '.join(elected)}); "

@@ -9,7 +9,8 @@ from typing import Any
 
 from cluster import wait_for
 from crd import create
-from scale_systems import REPLICAS, ControlPlane, create_namespace, deployment, node
+from scale_pods import mean_size
+from scale_systems import ControlPlane, create_namespace, deployment, node
 
 PODS = "/api/v1/namespaces/bench/pods"
 
@@ -20,6 +21,7 @@ class Rate:
     bound: int
     seconds: float
     cpu_seconds: float
+    pod_size: str
 
     @property
     def per_second(self) -> float:
@@ -28,7 +30,7 @@ class Rate:
     def __str__(self) -> str:
         partial = "" if self.bound == self.wanted else f"only {self.bound:,} bound, "
         return (f"{self.per_second:,.0f} pods/s ({partial}{self.seconds:.1f} s, "
-                f"{self.cpu_seconds:.1f} s of CPU)")
+                f"{self.cpu_seconds:.1f} s of CPU, pods of {self.pod_size})")
 
 
 def check_placement(pods: list[Any], rule: str, nodes: int) -> None:
@@ -44,8 +46,8 @@ def check_placement(pods: list[Any], rule: str, nodes: int) -> None:
             raise SystemExit(f"the pods of {app} break their {rule} rule: nodes {numbers}")
 
 
-def measure_rate(start: Callable[[ExitStack], ControlPlane], nodes: int, pods: int, rule: str,
-                 limit: float) -> Rate:
+def measure_rate(start: Callable[[ExitStack], ControlPlane], nodes: int, pods: int, replicas: int,
+                 rule: str, limit: float) -> Rate:
     with ExitStack() as stack:
         plane = start(stack)
         plane.create_all([node(number) for number in range(nodes)])
@@ -55,10 +57,10 @@ def measure_rate(start: Callable[[ExitStack], ControlPlane], nodes: int, pods: i
         create(server, *deployment("warm-up", "first", 1, rule))
         wait_for("the first pod", plane.scheduled, seconds=120)
         plane.settle()
-        replicas = min(REPLICAS, nodes)
+        workloads = [deployment("bench", f"app-{first}", min(replicas, pods - first), rule)
+                     for first in range(0, pods, replicas)]
         began, cpu = time.monotonic(), plane.cpu_seconds()
-        plane.create_all([deployment("bench", f"app-{first}", min(replicas, pods - first), rule)
-                          for first in range(0, pods, replicas)])
+        plane.create_all(workloads)
         server.connection.close()
         # A scheduler may count a pod before its binding is stored.
         while time.monotonic() - began < limit and (plane.scheduled() <= pods or server.send(
@@ -70,4 +72,4 @@ def measure_rate(start: Callable[[ExitStack], ControlPlane], nodes: int, pods: i
         bound = [pod for pod in stored.body["items"] if pod["spec"].get("nodeName")]
         if len(bound) == pods:
             check_placement(bound, rule, nodes)
-        return Rate(pods, len(bound), seconds, cpu)
+        return Rate(pods, len(bound), seconds, cpu, mean_size(bound))

@@ -17,14 +17,14 @@ sys.path.append(str(Path(__file__).resolve().parents[1] / "comparisons"))
 
 from cluster import MARTLET, wait_for  # noqa: E402
 from crd import create  # noqa: E402
-from kube_compare_servers import Server, missing_peer, peer, start_servers  # noqa: E402
+from kube_compare_servers import Server, missing_peer, peer, peer_kubeconfig, start_servers
 from processes import family  # noqa: E402
+from scale_pods import template  # noqa: E402
 
 __all__ = ["Server", "missing_peer"]
 
 API_PORT, STORE_PORT, METRICS_PORT = 17443, 17379, 17259
 HOST, ZONE = "kubernetes.io/hostname", "topology.kubernetes.io/zone"
-REPLICAS = 100
 
 
 @dataclass
@@ -103,9 +103,7 @@ def start_martlet(stack: ExitStack) -> ControlPlane:
 def start_upstream(stack: ExitStack) -> ControlPlane:
     server, martlet = start_servers(stack, for_load=True)
     pki, port = server.authority.parent, server.connection.port
-    config = pki / "upstream-kubeconfig"
-    config.write_text((pki.parent / "kubeconfig").read_text().replace(
-        f":{martlet.connection.port}", f":{port}"))
+    config = peer_kubeconfig(server, martlet)
     roots = [server.pid, *server.store_pids]
     for name, flags in {
         "kube-scheduler": [
@@ -144,10 +142,8 @@ def node(number: int) -> tuple[str, Any]:
 
 def deployment(namespace: str, name: str, replicas: int, rule: str = "plain") -> tuple[str, Any]:
     selector = {"matchLabels": {"app": name}}
-    spec: dict[str, Any] = {"containers": [{
-        "name": "web", "image": "shop:1", "ports": [{"containerPort": 8080}],
-        "env": [{"name": "MODE", "value": "production"}],
-        "resources": {"requests": {"cpu": "100m", "memory": "64Mi"}}}]}
+    pod = template(name)
+    spec = pod["spec"]
     if rule == "spread":
         spec["topologySpreadConstraints"] = [{
             "maxSkew": 1, "topologyKey": ZONE, "whenUnsatisfiable": "DoNotSchedule",
@@ -158,8 +154,7 @@ def deployment(namespace: str, name: str, replicas: int, rule: str = "plain") ->
                 {"topologyKey": HOST, "labelSelector": selector}]}}
     return f"/apis/apps/v1/namespaces/{namespace}/deployments", {
         "apiVersion": "apps/v1", "kind": "Deployment", "metadata": {"name": name},
-        "spec": {"replicas": replicas, "selector": selector,
-                 "template": {"metadata": {"labels": {"app": name}}, "spec": spec}}}
+        "spec": {"replicas": replicas, "selector": selector, "template": pod}}
 
 
 def create_namespace(server: Server, name: str) -> None:

@@ -9,6 +9,7 @@ import ssl
 import subprocess
 import tempfile
 import time
+from collections.abc import Sequence
 from contextlib import ExitStack, suppress
 from dataclasses import dataclass
 from pathlib import Path
@@ -73,11 +74,13 @@ def missing_peer() -> str | None:
                 None)
 
 
-def start_servers(stack: ExitStack, as_deployed: bool = False,
-                  for_load: bool = False) -> tuple[Server, Server]:
+def start_servers(stack: ExitStack, as_deployed: bool = False, for_load: bool = False,
+                  martlet_flags: Sequence[str] | None = None,
+                  peer_flags: Sequence[str] = ()) -> tuple[Server, Server]:
     """Returns kube-apiserver and Martlet, which share Martlet's certificates. `as_deployed`
     turns on Martlet's controllers and the peer's watch cache and fairness. `for_load` turns on
-    the peer's watch cache, fairness, RBAC and fsync."""
+    the peer's watch cache, fairness, RBAC and fsync. With `martlet_flags`, no part of Martlet is
+    disabled unless they say so."""
     folder = Path(stack.enter_context(tempfile.TemporaryDirectory(prefix="kube-compare-")))
     pki = folder / "martlet/pki"
     log = stack.enter_context((folder / "log").open("w"))
@@ -99,11 +102,12 @@ def start_servers(stack: ExitStack, as_deployed: bool = False,
         raise SystemExit(f"no API server on port {port}:\n{(folder / 'log').read_text()[-3000:]}")
 
     disabled = "proxy,dns,ingress" + ("" if as_deployed else ",scheduler,controllers")
+    flags = [f"--disable={disabled}"] if martlet_flags is None else martlet_flags
     release = Path(__file__).resolve().parents[2] / ".build/release"
     stack.callback(start(
         Path(os.environ.get("MARTLET_TEST_BINARIES", release)) / "martlet", "up",
         f"--data-dir={folder}/martlet", "--replicas=1", "--nodes=0", "--api-port=17443",
-        "--store-port=17379", f"--disable={disabled}").terminate)
+        "--store-port=17379", *flags).terminate)
     stack.callback(start(
         peer("etcd"), f"--data-dir={folder}/etcd", f"--unsafe-no-fsync={not for_load}",
         "--log-level=error",
@@ -123,7 +127,16 @@ def start_servers(stack: ExitStack, as_deployed: bool = False,
         # Martlet does not taint a Node when it is created.
         "--disable-admission-plugins=TaintNodesByCondition",
         f"--service-account-signing-key-file={pki}/replica-1/api.key",
-        "--feature-gates=" + ",".join(f"{name}=true" for name in FEATURES)).kill)
+        "--feature-gates=" + ",".join(f"{name}=true" for name in FEATURES), *peer_flags).kill)
     upstream = connect(16443, processes[-1].pid)
     upstream.store_pids = [processes[1].pid]
     return upstream, martlet
+
+
+def peer_kubeconfig(upstream: Server, martlet: Server) -> Path:
+    """Writes the administrator's kubeconfig for kube-apiserver."""
+    pki = upstream.authority.parent
+    path = pki / "upstream-kubeconfig"
+    path.write_text((pki.parent / "kubeconfig").read_text().replace(
+        f":{martlet.connection.port}", f":{upstream.connection.port}"))
+    return path
