@@ -46,6 +46,16 @@ import Testing
         #expect(HistoryRetention.isUnderPressure(status, disk: disk))
     }
 
+    @Test(arguments: [200, 300] as [UInt64])
+    func aSnapshotThatOutgrowsTheKeyspaceNeedsRoom(size: UInt64) {
+        var status = StoreStatus()
+        (status.fileBytes, status.fileBytesInUse) = (250 << 20, 250 << 20)
+        let disk = DiskSpace(freeBytes: 900 << 20, totalBytes: 100 << 30)
+        #expect(
+            HistoryRetention.isUnderPressure(status, disk: disk, snapshotBytes: size << 20)
+                == (size == 300))
+    }
+
     @Test func theSpaceAlarmIsPressureOnAnEmptyDisk() {
         var status = StoreStatus()
         let disk = DiskSpace(freeBytes: 90 << 30, totalBytes: 100 << 30)

@@ -59,10 +59,18 @@ package struct HistoryRetention: Sendable {
     }
 
     /// True well before the replica would raise the space alarm, and while any has raised it.
-    package static func isUnderPressure(_ status: StoreStatus, disk: DiskSpace?) -> Bool {
+    ///
+    /// - Parameter snapshotBytes: the size of the newest snapshot file.
+    package static func isUnderPressure(
+        _ status: StoreStatus, disk: DiskSpace?, snapshotBytes: UInt64 = 0
+    ) -> Bool {
         if status.writeRefusal == .noSpace { return true }
         if status.quotaBytes > 0, status.fileBytesInUse > status.quotaBytes / 4 * 3 { return true }
-        guard let disk else { return false }
+        guard var disk else { return false }
+        // A snapshot has every version in full, so history alone can make it outgrow the keyspace.
+        if snapshotBytes > status.fileBytesInUse {
+            disk.freeBytes -= min(disk.freeBytes, snapshotBytes)
+        }
         let reusable = UInt64(clamping: status.fileBytes - status.fileBytesInUse)
         return SpaceLimits(totalBytes: disk.totalBytes).isTight(disk, reusable: reusable)
     }

@@ -1,8 +1,10 @@
 import Basics
 import Disks
 import Documents
+import Glibc
 import Host
 package import Logging
+import ReplicaCore
 package import Store
 import Supervisor
 
@@ -34,7 +36,7 @@ package struct RetentionService: Sendable {
             if let status: StoreStatus = try? await store.status(), status.revision > 0 {
                 let now: MonotonicTime = .now()
                 let isUnderPressure: Bool = HistoryRetention.isUnderPressure(
-                    status, disk: try? DiskSpace(at: directory))
+                    status, disk: try? DiskSpace(at: directory), snapshotBytes: snapshotBytes)
                 if isUnderPressure, !wasUnderPressure {
                     log.warning("space is low: compacting history before its retention ends")
                 }
@@ -52,6 +54,16 @@ package struct RetentionService: Sendable {
                 lastSave = last
             }
         }
+    }
+
+    /// Of the newest snapshot file; 0 if that is not known.
+    private var snapshotBytes: UInt64 {
+        let replica = ReplicaDirectory(directory)
+        var status = stat()
+        guard let index: UInt64 = try? replica.snapshotIndexes().last,
+            unsafe stat(replica.snapshot(index: index), &status) == 0
+        else { return 0 }
+        return UInt64(clamping: status.st_size)
     }
 
     private func compact(to revision: Int64) async {
