@@ -1,5 +1,8 @@
+import APIServer
 import Basics
 import Documents
+import Kinds
+import ObjectCache
 import Objects
 import TestSupport
 import Testing
@@ -116,4 +119,24 @@ import Testing
         }
         late.stop()
     }
+}
+
+@Test func `A list of a small namespace does not load the objects of the others`() async throws {
+    let cluster = try await TestCluster()
+    let counts = [("kube-public", 0), ("kube-system", 17), ("default", 20)]
+    for (namespace, count) in counts {
+        for number in 0..<count {
+            try await cluster.create(
+                "/api/v1/namespaces/\(namespace)/secrets",
+                ["metadata": ["name": .string("s\(number)")]])
+        }
+    }
+    for (namespace, _) in counts {
+        #expect(cluster.server.cache.followedCount(.secret, namespace: nil) == nil)
+        let answer = await cluster.ask(
+            "GET", "/api/v1/namespaces/\(namespace)/secrets",
+            accept: "application/vnd.kubernetes.protobuf")
+        #expect(answer.status == 200)
+    }
+    #expect(cluster.server.cache.followedCount(.secret, namespace: nil) == 37)
 }

@@ -42,6 +42,15 @@ private func smallCache() -> RepresentationCache {
     #expect(!cache.sweep() && cache.byteCount == 0)
 }
 
+@Test func `A conversion expires although it is in use`() {
+    let cache = smallCache()
+    let key = RepresentationCache.Key(
+        .converted, storeKey: [1], revision: 1, shownRevision: 1, checksum: 1, scope: "v2")
+    cache.keep([1], for: key, isListed: true)
+    for _ in 0..<8 { #expect(cache.sweep() && cache.find(key) == [1]) }
+    #expect(!cache.sweep() && cache.find(key) == nil)
+}
+
 @Test func `A list that is larger than the cache finds its beginning there`() {
     let cache = smallCache()
     let hits = ["pods", "pods", "secrets", "secrets"].map { scope in

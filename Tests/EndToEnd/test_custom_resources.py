@@ -259,7 +259,8 @@ class CustomResources(unittest.TestCase):
                     self.api.ask("DELETE", f"{v1}/{name}")
                     self.assertEqual({next(watch)["type"] for watch in watches}, {"DELETED"})
                 stored[name] = self.api.create(v1, named(name, old=str(seeded.random())))
-                expected.append(name)
+                # Once for all watches and lists. A get always asks the webhook.
+                expected += [name, name]
                 shown = {key: {**one, "apiVersion": "test.dev/v2",
                                "spec": {"new": one["spec"]["old"], "n": default}}
                          for key, one in sorted(stored.items())}

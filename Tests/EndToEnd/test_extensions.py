@@ -343,6 +343,8 @@ class Extensions(PodTools, unittest.TestCase):
                           echo["headers"])
             self.assertNotRegex(str(echo["headers"]), "masters|Bearer")
         self.assertEqual(user.ask("POST", echoes, {"a": 1}), (200, {"a": 1}))
+        large = {"a": "x" * 400_000}
+        self.assertEqual(user.ask("POST", echoes, large, {"Accept-Encoding": "gzip"}), (200, large))
         self.assertEqual(user.get(base + "/echoes"), 403)
         self.server.discovery = b"[1]"
         wait_for("its status", lambda: "no JSON object" in str(self.read(f"{SERVICES}/{name}")))

@@ -36,8 +36,8 @@ public final class FlowControl: Sendable {
         var levels: [String: PriorityLevel] = [:]
         var waiters: [UInt64: Wakeup] = [:]
         var rejections: [String: Int] = [:]
-        /// How many long lists each flow is being sent.
-        var longLists: [UInt64: Int] = [:]
+        /// By flow.
+        var longLists: [UInt64: LongLists] = [:]
         var lastTicket: UInt64 = 0
         var shared: MonotonicTime = .now()
 
@@ -57,7 +57,6 @@ public final class FlowControl: Sendable {
 
     private static let seats: Int = 600
     private static let listSeats: Int = 4
-    private static let longListsMax: Int = 32
     private static let waitMilliseconds: UInt64 = 15_000
     private static let shareMilliseconds: UInt64 = 10_000
 
@@ -151,23 +150,31 @@ public final class FlowControl: Sendable {
     }
 
     /// A long list is encoded as its client reads. That must not hold a seat, so it counts against
-    /// its flow instead, until `endLongList`. Throws 429 if the flow has too many.
-    public func beginLongList(_ claim: Claim) throws(APIError) {
+    /// its flow instead, until `endLongList`. If the flow has too many, this waits as long as they
+    /// keep ending, and throws 429 otherwise.
+    public func beginLongList(_ claim: Claim) async throws(APIError) {
         guard claim.ticket != 0 else { return }
-        let hasRoom: Bool = state.withLock { state in
-            guard state.longLists[claim.flow, default: 0] < Self.longListsMax else { return false }
-            state.longLists[claim.flow, default: 0] += 1
-            return true
+        let last: MonotonicTime = .now().advanced(milliseconds: Self.waitMilliseconds)
+        let wakeup = Wakeup()
+        while let stalled: MonotonicTime = state.withLock({
+            $0.longLists[claim.flow, default: LongLists()].begin(claim.ticket, orWait: wakeup)
+        }) {
+            defer { state.withLock { $0.longLists[claim.flow]?.stopWaiting(claim.ticket) } }
+            guard !Task.isCancelled, MonotonicTime.now() < min(stalled, last) else {
+                throw rejection(of: claim, "unfinished lists")
+            }
+            await wakeup.wait(until: min(stalled, last))
         }
-        guard hasRoom else { throw rejection(of: claim, "unfinished lists") }
     }
 
     public func endLongList(_ claim: Claim) {
         guard claim.ticket != 0 else { return }
-        state.withLock { state in
-            let left: Int = state.longLists[claim.flow, default: 1] - 1
-            state.longLists[claim.flow] = left == 0 ? nil : left
+        let waiters: [Wakeup] = state.withLock { state in
+            let waiters: [Wakeup] = state.longLists[claim.flow]?.end() ?? []
+            if state.longLists[claim.flow]?.count == 0 { state.longLists[claim.flow] = nil }
+            return waiters
         }
+        for waiter in waiters { waiter.signal() }
     }
 
     private func rejection(of claim: Claim, _ subject: String) -> APIError {

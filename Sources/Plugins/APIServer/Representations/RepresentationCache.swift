@@ -1,7 +1,7 @@
 package import Basics
 
 /// What reads have made of stored objects, bounded in bytes. A key names all that its bytes depend
-/// on, so no entry is ever out of date. The least recently used entries make room for new ones.
+/// on, except the code of a conversion webhook. The least recently used entries make room.
 package final class RepresentationCache: Sendable {
     package enum Form: UInt8, Sendable {
         case json, protobuf, metadata, metadataProtobuf
@@ -37,8 +37,9 @@ package final class RepresentationCache: Sendable {
             hasher.combine(checksum &+ UInt32(form.rawValue))
         }
 
-        /// The sweeps that an unused entry outlasts. A conversion may cost a call of a webhook.
-        fileprivate var idleSweeps: Int { form == .converted ? 20 : 1 }
+        /// The sweeps that an unused entry outlasts. A conversion may cost a call of a webhook. Use
+        /// does not renew it, because the webhook may have been replaced.
+        fileprivate var idleSweeps: Int { form == .converted ? 8 : 1 }
     }
 
     private struct Entry {
@@ -102,7 +103,7 @@ package final class RepresentationCache: Sendable {
             guard let slot: Int = state.slots[key] else { return nil }
             state.unlink(slot)
             state.linkAsNewest(slot)
-            state.entries[slot].sweepsLeft = key.idleSweeps
+            if key.form != .converted { state.entries[slot].sweepsLeft = key.idleSweeps }
             return state.entries[slot].bytes
         }
     }

@@ -3,6 +3,10 @@ import Documents
 import Objects
 
 extension Representer {
+    /// A get converts anew, as upstream's does: its client may write the result back, and the
+    /// webhook may have been repaired meanwhile.
+    private var conversionCache: RepresentationCache? { use == .get ? nil : cache }
+
     /// Custom resources in the served version, with that version's current defaults. Items that
     /// are stored that way, and built-in ones, keep their bytes.
     func presented(_ items: [ReadItem]) async throws(APIError) -> [ReadItem] {
@@ -10,7 +14,7 @@ extension Representer {
         var result: [ReadItem] = items
         var stale: [Int] = []
         for (index, item) in items.enumerated() {
-            if let known: Bytes = cache?.find(key(.converted, item)) {
+            if let known: Bytes = conversionCache?.find(key(.converted, item)) {
                 result[index].source = .verified(known)
                 continue
             }
@@ -18,7 +22,9 @@ extension Representer {
             result[index].source = .verified(stored.value)
             if !custom.isCurrent(stored, revision: item.revision) { stale.append(index) }
         }
-        if !stale.isEmpty, let cache { stale = try await share(stale, &result, custom, cache) }
+        if !stale.isEmpty, let conversionCache {
+            stale = try await share(stale, &result, custom, conversionCache)
+        }
         // Another reader's failure may be due to other objects, so it is not this one's.
         if !stale.isEmpty { _ = try await convert(stale, &result, custom) }
         return result
@@ -75,7 +81,7 @@ extension Representer {
             }
         }
         for (index, value) in zip(indexes, values) {
-            cache?.keep(value, for: key(.converted, items[index]), isListed: use == .list)
+            conversionCache?.keep(value, for: key(.converted, items[index]), isListed: use == .list)
             items[index].source = .verified(value)
         }
         return values

@@ -54,6 +54,8 @@ extension ResourceService {
                 names.append((object.namespace, object.name))
             }
         }
+        let response: APIResponse = try await respond(
+            cursor, metadata: ["resourceVersion": .string(String(page.revision))])
         for (namespace, name) in names {
             do {
                 _ = try await pipeline.delete(
@@ -62,8 +64,6 @@ extension ResourceService {
                 if error.code != 404 { throw error }
             }
         }
-        return try await respond(
-            cursor,
-            metadata: ["resourceVersion": .string(String(page.revision))])
+        return response
     }
 }

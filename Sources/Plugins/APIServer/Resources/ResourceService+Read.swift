@@ -58,8 +58,8 @@ extension ResourceService {
         if options.version == 0, token == nil { limit = 0 }
         if let token {
             guard !token.isExpired(now: .now()) else { throw token.expiry }
-        } else if selection.isSelective || prefersCache(cursor, limit: limit),
-            options.exactVersion(limit: limit) == nil,
+        } else if options.exactVersion(limit: limit) == nil,
+            try await prefersCache(cursor, limit: limit),
             let list: CachedList = try await cachedList(selection, options)
         {
             var page: Page = Page(revision: list.revision)
@@ -77,17 +77,31 @@ extension ResourceService {
         }
     }
 
-    /// Whether a whole collection costs less to read from the cache. That sorts all of it, which
-    /// does not pay for a small part.
-    private func prefersCache(_ cursor: ListCursor, limit: Int64) -> Bool {
+    /// Whether a list costs less to read from the cache. That sorts all of a collection, which does
+    /// not pay for a small part.
+    private func prefersCache(_ cursor: ListCursor, limit: Int64) async throws(APIError) -> Bool {
+        if cursor.selection.isSelective { return true }
         let selector: ObjectSelector = cursor.selection.selector
         guard cursor.selection.isEverything, store.newestRevision != nil else { return false }
         guard let count: Int = cache.followedCount(selector.kind, namespace: selector.namespace)
         else {
             // This loads the kind. The store would be read twice, and a watch usually follows.
-            return limit == 0 && cursor.representer.wanted.media == .protobuf
+            guard limit == 0, cursor.representer.wanted.media == .protobuf else { return false }
+            return try await isMostOfItsKind(selector)
         }
         return limit == 0 || count <= 8 * limit
+    }
+
+    /// Whether loading the kind would mostly load objects that are asked for.
+    private func isMostOfItsKind(_ selector: ObjectSelector) async throws(APIError) -> Bool {
+        guard selector.namespace != nil else { return true }
+        var request = RangeRequest(selector.range)
+        (request.countOnly, request.isSerializable) = (true, true)
+        let asked: Int64 = try await range(request).count
+        // A short list is not worth counting the rest.
+        guard asked > 16 else { return false }
+        request.range = ObjectSelector(selector.kind).range
+        return try await range(request).count <= 2 * asked
     }
 
     /// The selected objects, or nil if the cache is behind the requested version.

@@ -117,18 +117,15 @@ extension Exchange {
         response = APIResponse(body: try representer.body(await representer.presented([item])[0]))
     }
 
-    func limitList() throws(APIError) -> Step {
-        guard response?.remainder != nil else { return .next }
-        if audit?.record?.level == AuditPolicy.Level.requestResponse { return .wait }
-        if let claim { try server.flowControl.beginLongList(claim) }
-        isLongList = true
-        return .next
-    }
-
-    func waitForWholeList() async throws(APIError) {
-        var whole: APIResponse? = response.take()
-        try await whole?.gather()
-        response = whole
+    func limitList() async throws(APIError) {
+        if audit?.record?.level == AuditPolicy.Level.requestResponse {
+            var whole: APIResponse? = response.take()
+            try await whole?.gather()
+            response = whole
+        } else if let claim {
+            try await server.flowControl.beginLongList(claim)
+            isLongList = true
+        }
     }
 
     /// Decides what the client is told, and gives up the seat.
@@ -156,7 +153,7 @@ extension Exchange {
     }
 
     func send() -> Step {
-        if plan.isOwnResource { response?.compressIfLarge(for: request.head.headers) }
+        if !isRoutedElsewhere { response?.compressIfLarge(for: request.head.headers) }
         guard let response else {
             if usedWriter?.hasStarted == true {
                 usedWriter?.finish()

@@ -57,6 +57,8 @@ final class Exchange: HTTPRequestReceiver, @unchecked Sendable {
     var response: APIResponse?
     var failure: APIError?
     var isLongList: Bool = false
+    /// Whether another handler makes the response, and chooses its encoding.
+    private(set) var isRoutedElsewhere: Bool = false
     /// Whether the plan's checks are no longer of this moment.
     var hasWaited: Bool = false
     private(set) var usedWriter: HTTPResponseWriter?
@@ -142,7 +144,7 @@ final class Exchange: HTTPRequestReceiver, @unchecked Sendable {
         case .resolve: resolve()
         case .handle: try handle()
         case .present: try present()
-        case .limitList: try limitList()
+        case .limitList: response?.remainder == nil ? .next : .wait
         case .conclude: conclude()
         case .auditEnd: auditEnd()
         case .send: send()
@@ -161,7 +163,7 @@ final class Exchange: HTTPRequestReceiver, @unchecked Sendable {
         case .resolve: try await waitForKind()
         case .handle: try await waitForHandler()
         case .present: try await waitForConversion()
-        case .limitList: try await waitForWholeList()
+        case .limitList: try await limitList()
         case .conclude: await audit?.writeTouched(failure)
         case .send: await waitForClient()
         case .auditArrival, .auditStart, .auditEnd, .end: break
@@ -169,7 +171,7 @@ final class Exchange: HTTPRequestReceiver, @unchecked Sendable {
     }
 
     /// Leaves out the stages that serve a resource.
-    func skipResourceStages() { stage = .present }
+    func skipResourceStages() { (stage, isRoutedElsewhere) = (.present, true) }
 
     private func advance(after error: APIError?) {
         if let error { failure = error }
