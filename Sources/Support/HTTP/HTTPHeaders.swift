@@ -11,7 +11,11 @@ public struct HTTPHeaders: Sendable, Hashable {
 
         /// Compares bytes: `String` would equate different Unicode forms of one text.
         public static func == (left: Field, right: Field) -> Bool {
-            left.name == right.name && left.value.utf8.elementsEqual(right.value.utf8)
+            guard left.name == right.name else { return false }
+            let (one, other): (String, String) = (left.value, right.value)
+            // ASCII has only one form.
+            if one.utf8Span.isKnownASCII, other.utf8Span.isKnownASCII { return one == other }
+            return one.utf8.elementsEqual(other.utf8)
         }
     }
 

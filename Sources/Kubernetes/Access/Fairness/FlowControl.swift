@@ -119,8 +119,10 @@ public final class FlowControl: Sendable {
             let started: [Wakeup] = periods == 0 ? [] : state.share(forgetting: periods > 1)
             state.lastTicket += 1
             let ticket: UInt64 = state.lastTicket
-            let arrival: PriorityLevel.Arrival? = state.levels[schema.level]?
-                .arrive(ticket, flow: flow, width: classified.seats)
+            // Access by index does not copy the level.
+            let arrival: PriorityLevel.Arrival? = state.levels.index(forKey: schema.level).map {
+                state.levels.values[$0].arrive(ticket, flow: flow, width: classified.seats)
+            }
             if arrival == .queued { state.waiters[ticket] = Wakeup() }
             return (
                 Claim(schema: schema, ticket: ticket, arrival: arrival ?? .seated, flow: flow),
@@ -188,7 +190,9 @@ public final class FlowControl: Sendable {
     public func release(_ claim: Claim) {
         guard claim.ticket != 0 else { return }
         let started: [Wakeup] = state.withLock { state in
-            state.levels[claim.schema.level]?.leave(claim.ticket)
+            if let index = state.levels.index(forKey: claim.schema.level) {
+                state.levels.values[index].leave(claim.ticket)
+            }
             if state.waiters.isEmpty { return [] }
             state.waiters[claim.ticket] = nil
             return state.dispatch(claim.schema.level)

@@ -34,7 +34,8 @@ struct FeedState: Sendable {
     /// Requests the kind, and keeps it for a while.
     mutating func use(_ kind: ResourceKind, as abridgement: Abridgement? = nil) -> CachedKind {
         let cached: CachedKind = request(kind, as: abridgement)
-        cached.sweepsLeft = limits.idleSweeps
+        // Other cores read this memory, so it is written only when it changes.
+        if cached.sweepsLeft != limits.idleSweeps { cached.sweepsLeft = limits.idleSweeps }
         return cached
     }
 

@@ -52,7 +52,12 @@ package struct JSONScanner {
     }
 
     func isKey(_ key: Range<Int>, _ name: String) -> Bool {
-        key.count == name.utf8.count && bytes[key].elementsEqual(name.utf8)
+        guard key.count == name.utf8.count else { return false }
+        let wanted: Span<UInt8> = name.utf8.span
+        for index in wanted.indices where bytes[key.lowerBound + index] != wanted[index] {
+            return false
+        }
+        return true
     }
 
     package func value(at start: Int) -> JSON? {
@@ -78,36 +83,54 @@ package struct JSONScanner {
     func isSeparator(at position: Int) -> Bool { byte(position) == 0x2c || byte(position) == 0x3a }
 
     func end(ofValue start: Int) -> Int {
+        let text: Span<UInt8> = bytes.span
         var depth: Int = 0
         var position: Int = start
-        while position < bytes.count {
-            let current: UInt8 = bytes[position]
+        while position < text.count {
+            let current: UInt8 = text[position]
             if current == 0x22 {
-                position = endOfString(position)
+                position = Self.endOfString(position, in: text)
                 continue
             }
             // Brackets and braces differ only in bit 0x20.
             if current | 0x20 == 0x7b {
-                depth += 1
+                depth &+= 1
             } else if current | 0x20 == 0x7d {
                 if depth == 0 { break }
-                depth -= 1
+                depth &-= 1
             } else if current == 0x2c, depth == 0 {
                 break
             }
-            position += 1
+            position &+= 1
         }
         return position
     }
 
-    func endOfString(_ start: Int) -> Int {
-        var position: Int = endOfPlainText(start + 1)
-        while position < bytes.count {
-            let current: UInt8 = bytes[position]
-            if current == 0x22 { return position + 1 }
-            position = endOfPlainText(position + (current == 0x5c ? 2 : 1))
+    func endOfString(_ start: Int) -> Int { Self.endOfString(start, in: bytes.span) }
+
+    @inline(__always) private static func endOfString(_ start: Int, in text: Span<UInt8>) -> Int {
+        precondition(start >= 0 && start < .max, "a string outside of the bytes")
+        let ones: UInt64 = 0x0101_0101_0101_0101
+        var position: Int = start &+ 1
+        while position < text.count {
+            if text.count &- position >= 8 {
+                let word: UInt64 = unsafe text.bytes.unsafeLoadUnaligned(
+                    fromUncheckedByteOffset: position, as: UInt64.self
+                ).littleEndian
+                let quotes: UInt64 = (word ^ 0x2222_2222_2222_2222) &- ones
+                let backslashes: UInt64 = (word ^ 0x5c5c_5c5c_5c5c_5c5c) &- ones
+                let found: UInt64 = (quotes | backslashes) & ~word & 0x8080_8080_8080_8080
+                if found == 0 {
+                    position &+= 8
+                    continue
+                }
+                position &+= found.trailingZeroBitCount &>> 3
+            }
+            let current: UInt8 = text[position]
+            if current == 0x22 { return position &+ 1 }
+            position &+= current == 0x5c ? 2 : 1
         }
-        return bytes.count
+        return text.count
     }
 
     /// The next quote, backslash or control character.

@@ -34,6 +34,13 @@ struct ReadItem: Sendable {
         source = .verified(item.stored.value)
     }
 
+    var valueBytes: Int {
+        switch source {
+        case .cached(let object): object.valueBytes
+        case .unverified(let value), .verified(let value): value.count
+        }
+    }
+
     var checksum: UInt32 {
         switch source {
         case .cached(let object): object.checksum

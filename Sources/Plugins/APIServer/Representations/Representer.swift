@@ -161,14 +161,14 @@ struct Representer: Sendable {
         throws(APIError) -> Bytes
     {
         let isCopy: Bool = (form == .json || form == .listItem) && kind.storageKind === kind
-        guard let cache, !item.key.isEmpty, !isCopy || use == .sharedEvent else {
+        // Keeping a small form costs a get more than a later one is likely to save.
+        let isSmallGet: Bool = use == .get && item.valueBytes < 4096
+        guard !isSmallGet, !isCopy || use == .sharedEvent, let cache, !item.key.isEmpty else {
             return try make(form, item, memo)
         }
         let key: RepresentationCache.Key = key(form, item)
         if let known: Bytes = cache.find(key) { return known }
         let made: Bytes = try make(form, item, memo)
-        // Keeping a small form costs a get more than a later one is likely to save.
-        if use == .get, made.count < 2048 { return made }
         if use != .event { cache.keep(made, for: key, isListed: use == .list) }
         return made
     }

@@ -9,7 +9,7 @@ enum FreeMemory {
             UnsafeMutableRawPointer?, Int
         ) -> Int32
 
-    /// Has a thread return memory that is free for a second. With `MALLOC_CONF` or another
+    /// Has a thread return memory that is free for five seconds. With `MALLOC_CONF` or another
     /// allocator, nothing changes.
     static func returnPromptly() {
         guard unsafe getenv("MALLOC_CONF") == nil, let symbol = unsafe dlsym(nil, "mallctl") else {
@@ -18,7 +18,7 @@ enum FreeMemory {
         let control: Control = unsafe unsafeBitCast(symbol, to: Control.self)
         var (arenas, size): (UInt32, Int) = (0, MemoryLayout<UInt32>.size)
         guard unsafe control("arenas.narenas", &arenas, &size, nil, 0) == 0 else { return }
-        var milliseconds: Int = 1000
+        var milliseconds: Int = 5000
         // The first name is for the arenas that do not exist yet, whose own names fail.
         for name in ["arenas"] + (0..<arenas).map({ "arena.\($0)" }) {
             _ = unsafe control(

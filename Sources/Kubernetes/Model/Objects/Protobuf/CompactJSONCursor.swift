@@ -97,9 +97,9 @@ import Glibc
             guard index < count else { return fail() }
             let byte: UInt8 = unsafe text[index]
             if byte == 0x22 {
-                index = endOfPlainText(index &+ 1)
+                index = endOfPlainText(index &+ 1, mayBeLong: false)
                 while index < count, unsafe text[index] != 0x22 {
-                    index = endOfPlainText(index &+ 2)
+                    index = endOfPlainText(index &+ 2, mayBeLong: false)
                 }
                 guard index < count else { return fail() }
             } else if byte | 0x20 == 0x7b {
@@ -113,7 +113,7 @@ import Glibc
     }
 
     /// The next quote or backslash.
-    @inline(__always) private func endOfPlainText(_ start: Int) -> Int {
+    @inline(__always) private func endOfPlainText(_ start: Int, mayBeLong: Bool = true) -> Int {
         let raw = unsafe UnsafeRawBufferPointer(text)
         let ones: UInt64 = 0x0101_0101_0101_0101
         var index: Int = start
@@ -125,7 +125,7 @@ import Glibc
             let found: UInt64 = (quotes | backslashes) & ~word & 0x8080_8080_8080_8080
             if found != 0 { return index &+ found.trailingZeroBitCount &>> 3 }
             index &+= 8
-            if index &- start == 128 { return endOfLongText(index) }
+            if mayBeLong, index &- start == 128 { return endOfLongText(index) }
         }
         while index < raw.count, unsafe raw[index] != 0x22, unsafe raw[index] != 0x5c {
             index &+= 1

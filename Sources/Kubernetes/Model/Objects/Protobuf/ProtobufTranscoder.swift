@@ -87,7 +87,7 @@ import Documents
         depth &-= 1
     }
 
-    private mutating func member(_ field: TranscodingPlan.Field) {
+    @inline(__always) private mutating func member(_ field: TranscodingPlan.Field) {
         let number = Int(field.number)
         switch field.cardinality {
         case .single: value(number, field.type, place: Int(field.name))
@@ -299,8 +299,13 @@ import Documents
         guard !cursor.hasFailed, hasRoom(count - first) else { return }
         var (rest, place): (UInt64, Int) = (present, count)
         while rest != 0 {
-            let (start, end): (UInt32, UInt32) = extents[rest.trailingZeroBitCount]
+            var (start, end): (UInt32, UInt32) = extents[rest.trailingZeroBitCount]
             rest &= rest &- 1
+            // Neighbours move together.
+            while rest != 0, extents[rest.trailingZeroBitCount].start == end {
+                end = extents[rest.trailingZeroBitCount].end
+                rest &= rest &- 1
+            }
             unsafe (out + place).update(from: out + Int(start), count: Int(end - start))
             place += Int(end - start)
         }
