@@ -45,23 +45,39 @@ struct HTTP1Framer {
     }
 
     private static func write(_ field: HTTPHeaders.Field, to out: inout ByteBuffer) -> Bool {
-        let start: Int = out.writerIndex
-        let colon: Int = start + out.writeString(field.name)
-        out.writeStaticString(": ")
-        out.writeString(field.value)
-        let isValid: Bool = unsafe out.withUnsafeReadableBytes { text in
-            for index in start..<colon where unsafe text[index] &- 0x61 >= 26 {
-                if unsafe text[index] != 0x2d, !HTTPFieldRules.isToken(field.name) { return false }
+        let (nameText, valueText): (String, String) = (field.name, field.value)
+        let count: Int = nameText.utf8.count + valueText.utf8.count + 4
+        var (isLowercase, hasControl): (Bool, Bool) = (true, false)
+        // The last word that is checked may reach beyond the line.
+        unsafe out.writeWithUnsafeMutableBytes(minimumWritableBytes: count + 8) { line in
+            let name: Span<UInt8> = nameText.utf8.span
+            for index in name.indices {
+                unsafe line[index] = name[index]
+                if name[index] &- 0x61 >= 26, name[index] != 0x2d { isLowercase = false }
             }
-            var hasControl: Bool = false
-            for index in colon..<text.count {
-                let byte: UInt8 = unsafe text[index]
-                if byte < 0x20 && byte != 0x09 || byte == 0x7f { hasControl = true }
+            let (start, end): (Int, Int) = (name.count + 2, count - 2)
+            unsafe line[start - 2] = 0x3a
+            unsafe line[start - 1] = 0x20
+            unsafe valueText.utf8.span.withUnsafeBytes {
+                unsafe UnsafeMutableRawBufferPointer(rebasing: line[start...]).copyMemory(from: $0)
             }
-            return colon > start && !hasControl
+            let (spaces, ones): (UInt64, UInt64) = (0x2020_2020_2020_2020, 0x0101_0101_0101_0101)
+            unsafe line.storeBytes(of: spaces, toByteOffset: end, as: UInt64.self)
+            for offset in stride(from: start, to: end, by: 8) {
+                // A byte below a space, or above a tilde, sets a high bit.
+                let word = unsafe line.loadUnaligned(fromByteOffset: offset, as: UInt64.self)
+                let marks: UInt64 = word | (word &- spaces) | (word &+ ones)
+                if marks & 0x8080_8080_8080_8080 == 0 { continue }
+                for index in offset..<offset + 8 {
+                    let byte: UInt8 = unsafe line[index]
+                    if byte < 0x20 && byte != 0x09 || byte == 0x7f { hasControl = true }
+                }
+            }
+            unsafe line[end] = 0x0d
+            unsafe line[end + 1] = 0x0a
+            return count
         }
-        out.writeStaticString("\r\n")
-        return isValid
+        return !nameText.isEmpty && !hasControl && (isLowercase || HTTPFieldRules.isToken(nameText))
     }
 
     mutating func body(_ bytes: ByteBuffer) {

@@ -8,11 +8,6 @@ extension APIResponse {
     /// As upstream. A list that has a remainder begins with more than this.
     static let uncompressedBytesMax: Int = 128 << 10
 
-    /// Chooses gzip for a large response, if the request offers it.
-    mutating func compressIfLarge(for request: HTTPHeaders) {
-        isCompressed = body.count > Self.uncompressedBytesMax && request.acceptsGzip
-    }
-
     /// Sends all of the response. Encoding and compression leave the event loop.
     func stream(to writer: HTTPResponseWriter) async throws(APIError) {
         if isOnePiece { return send(to: writer) }

@@ -153,8 +153,7 @@ extension Exchange {
     }
 
     func send() -> Step {
-        if !isRoutedElsewhere { response?.compressIfLarge(for: request.head.headers) }
-        guard let response else {
+        guard var response: APIResponse = response.take() else {
             if usedWriter?.hasStarted == true {
                 usedWriter?.finish()
             } else if failure == nil {
@@ -162,10 +161,17 @@ extension Exchange {
             }
             return .next
         }
+        if !isRoutedElsewhere, response.body.count > APIResponse.uncompressedBytesMax {
+            response.isCompressed = request.head.headers.acceptsGzip
+        }
+        status = response.status
         // swift-nio hands in the next pipelined request from within the end of a response, unless
         // the request is still being read. Answering in place could then recurse without bound.
         let mayRecurse: Bool = !hasWaited && !request.head.isHTTP2 && !request.head.endsRequest
-        guard response.isOnePiece, !mayRecurse else { return .wait }
+        guard response.isOnePiece, !mayRecurse else {
+            self.response = response
+            return .wait
+        }
         if response.isBare, target === plan.target, var headers: HTTPHeaders = plan.headers {
             if let id: String = audit?.record?.id { headers.add("audit-id", id) }
             response.send(on: stream, headers: headers)
@@ -190,7 +196,7 @@ extension Exchange {
         deadline?.end()
         if isLongList, let claim { server.flowControl.endLongList(claim) }
         if let turn { server.historyTurns.end(turn) }
-        let code: Int = failure?.code ?? response?.status ?? 200
+        let code: Int = failure?.code ?? status
         // The connection keeps this object until its client has read everything.
         (response, item) = (nil, nil)
         let durations: Histogram =

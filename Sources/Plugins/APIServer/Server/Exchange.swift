@@ -55,6 +55,8 @@ final class Exchange: HTTPRequestReceiver, @unchecked Sendable {
     var item: ReadItem?
     /// Nil after a stream.
     var response: APIResponse?
+    /// Of the response that was sent.
+    var status: Int = 200
     var failure: APIError?
     var isLongList: Bool = false
     /// Whether another handler makes the response, and chooses its encoding.

@@ -17,9 +17,16 @@ final class RequestPlan: Sendable {
 
     /// A user whose credentials the cache could check.
     final class Caller: Sendable {
+        /// A class, so that checking it copies nothing.
+        final class Token: Sendable {
+            let standing: TokenService.Standing
+
+            init(_ standing: TokenService.Standing) { self.standing = standing }
+        }
+
         let user: UserInfo
         /// Nil for a certificate.
-        let token: TokenService.Standing?
+        let token: Token?
         let flow: FlowControl.Flow
         /// Nil unless the cache shows that the request is allowed for any name.
         let permission: Permission?
@@ -31,7 +38,7 @@ final class RequestPlan: Sendable {
                 guard let text: String = head.headers.bearerToken,
                     let standing = server.access.tokens.standing(text, now: .now())
                 else { return nil }
-                (user, token) = (standing.user, standing)
+                (user, token) = (standing.user, Token(standing))
             }
             flow = server.flowControl.classify(user, action)
             var nameless: AccessRequest = action
@@ -111,7 +118,9 @@ extension APIServer {
     private func holds(_ plan: RequestPlan) -> Bool {
         guard let caller: RequestPlan.Caller = plan.caller, let permission = caller.permission
         else { return false }
-        if let token = caller.token, !access.tokens.holds(token, now: .now()) { return false }
+        if let token = caller.token, !access.tokens.holds(token.standing, now: .now()) {
+            return false
+        }
         if case .whileRoles(let version) = permission, version != access.authorizer.rolesVersion {
             return false
         }

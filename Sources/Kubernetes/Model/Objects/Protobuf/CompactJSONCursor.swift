@@ -97,11 +97,16 @@ import Glibc
             guard index < count else { return fail() }
             let byte: UInt8 = unsafe text[index]
             if byte == 0x22 {
-                index = endOfPlainText(index &+ 1, mayBeLong: false)
-                while index < count, unsafe text[index] != 0x22 {
-                    index = endOfPlainText(index &+ 2, mayBeLong: false)
-                }
-                guard index < count else { return fail() }
+                guard let base = unsafe UnsafeRawPointer(text.baseAddress) else { return fail() }
+                var backslashes: Int
+                repeat {
+                    guard let quote = unsafe memchr(base + index + 1, 0x22, count &- index &- 1)
+                    else { return fail() }
+                    index = unsafe UnsafeRawPointer(quote) - base
+                    // The opening quote ends this search at the latest.
+                    backslashes = 0
+                    while unsafe text[index &- backslashes &- 1] == 0x5c { backslashes &+= 1 }
+                } while backslashes & 1 == 1
             } else if byte | 0x20 == 0x7b {
                 depth &+= 1
             } else if byte | 0x20 == 0x7d {
@@ -113,7 +118,7 @@ import Glibc
     }
 
     /// The next quote or backslash.
-    @inline(__always) private func endOfPlainText(_ start: Int, mayBeLong: Bool = true) -> Int {
+    @inline(__always) private func endOfPlainText(_ start: Int) -> Int {
         let raw = unsafe UnsafeRawBufferPointer(text)
         let ones: UInt64 = 0x0101_0101_0101_0101
         var index: Int = start
@@ -125,7 +130,7 @@ import Glibc
             let found: UInt64 = (quotes | backslashes) & ~word & 0x8080_8080_8080_8080
             if found != 0 { return index &+ found.trailingZeroBitCount &>> 3 }
             index &+= 8
-            if mayBeLong, index &- start == 128 { return endOfLongText(index) }
+            if index &- start == 128 { return endOfLongText(index) }
         }
         while index < raw.count, unsafe raw[index] != 0x22, unsafe raw[index] != 0x5c {
             index &+= 1
