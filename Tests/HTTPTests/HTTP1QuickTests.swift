@@ -86,6 +86,26 @@ struct HTTP1QuickTests {
         }
     }
 
+    @Test func `A header is sent unless it has a control character`() async throws {
+        var random = SeededRandom(seed: 73)
+        let values = (0..<160).map { code in
+            String(repeating: "a", count: 1 + random.below(20)) + "\(Unicode.Scalar(UInt8(code)))"
+                + String(repeating: "~", count: random.below(10))
+        }
+        let chosen = handler { request, writer in
+            writer.respond(status: 200, headers: ["a": values[Int(request.head.query) ?? 0]])
+        }
+        try await withServer(chosen) { server, _ in
+            for (code, value) in values.enumerated() {
+                let requests =
+                    "GET /?\(code) HTTP/1.1\r\n\r\nGET /?97 HTTP/1.1\r\nconnection: close\r\n\r\n"
+                let answer = try await exchangeRaw(Bytes(requests.utf8), port: server.port)
+                let isControl = code < 32 && code != 9 || code == 127
+                #expect(isControl ? answer.isEmpty : text(answer).contains("a: \(value)\r\n"))
+            }
+        }
+    }
+
     @Test func `A header with a line break is not sent`() async throws {
         let splitting = handler { _, writer in
             writer.respond(status: 200, headers: ["a": "b\r\nset-cookie: c"], body: [0x61])
