@@ -47,7 +47,8 @@ package struct ExternalServerProcess {
             port = try await plane.serve(APIServer.eventLoops, until: stop)
             link?.send(.ready)
             HugeCodePages.request()
-            FreeMemory.returnPromptly()
+            // The end of this scope cancels it.
+            async let _: Void = FreeMemory.keepReturning()
             let compaction = CompactionService(
                 store: store, intervalSeconds: compactionSeconds, log: log)
             async let compacting: Void = stop.run(compaction.run)

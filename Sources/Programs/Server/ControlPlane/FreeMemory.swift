@@ -9,22 +9,16 @@ enum FreeMemory {
             UnsafeMutableRawPointer?, Int
         ) -> Int32
 
-    /// Has a thread return memory that is free for five seconds. With `MALLOC_CONF` or another
-    /// allocator, nothing changes.
-    static func returnPromptly() {
+    /// Has idle arenas return their free memory too, until the task is cancelled. With
+    /// `MALLOC_CONF` or another allocator, it does nothing.
+    static func keepReturning() async {
         guard unsafe getenv("MALLOC_CONF") == nil, let symbol = unsafe dlsym(nil, "mallctl") else {
             return
         }
         let control: Control = unsafe unsafeBitCast(symbol, to: Control.self)
-        var (arenas, size): (UInt32, Int) = (0, MemoryLayout<UInt32>.size)
-        guard unsafe control("arenas.narenas", &arenas, &size, nil, 0) == 0 else { return }
-        var milliseconds: Int = 5000
-        // The first name is for the arenas that do not exist yet, whose own names fail.
-        for name in ["arenas"] + (0..<arenas).map({ "arena.\($0)" }) {
-            _ = unsafe control(
-                name + ".dirty_decay_ms", nil, nil, &milliseconds, MemoryLayout<Int>.size)
+        // That number stands for all arenas.
+        while !Task.isCancelled, unsafe control("arena.4096.decay", nil, nil, nil, 0) == 0 {
+            try? await Task.sleep(for: .seconds(5))
         }
-        var isOn: Bool = true
-        _ = unsafe control("background_thread", nil, nil, &isOn, MemoryLayout<Bool>.size)
     }
 }

@@ -67,7 +67,9 @@ package struct ServerProcess {
             link?.send(.ready)
             options.whenReady()
             HugeCodePages.request()
-            if plane != nil { FreeMemory.returnPromptly() }
+            let servesAPI: Bool = plane != nil
+            // The end of this scope cancels it.
+            async let _: Void = servesAPI ? FreeMemory.keepReturning() : ()
             await runPlugins(plane, store, running, backups, group, until: stop)
         }
         log.info("\(replica.name) stops")
