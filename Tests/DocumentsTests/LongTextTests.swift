@@ -34,3 +34,12 @@ import Testing
         if code < 0x20 { #expect((try? JSON.parse("\"\(text)\"")) == nil) }
     }
 }
+
+@Test func `Every character in long base64 is read as it is in short`() {
+    for code: UInt8 in 0...255 {
+        let group = "AB\(Unicode.Scalar(code))D"
+        let long = Base64.decode(group + String(repeating: "A", count: 64))
+        let plain = Base64.decode("\n" + group + String(repeating: "A", count: 64))
+        #expect((try? long.get()) == (try? plain.get()))
+    }
+}

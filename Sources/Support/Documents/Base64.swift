@@ -1,4 +1,5 @@
 public import Basics
+import CMartlet
 
 /// Standard base64 with padding, as JSON carries bytes.
 public enum Base64 {
@@ -74,12 +75,13 @@ public enum Base64 {
         return result.map { _ in bytes }
     }
 
-    /// Decodes eight characters at a time while all are of the alphabet. Returns how many it read.
+    /// Decodes many characters at a time while all are of the alphabet. Returns how many it read.
     private static func decodeWords(
         _ text: UnsafeRawBufferPointer, into out: UnsafeMutableRawPointer
     ) -> Int {
         let values: [Int16] = pairValues
-        var (read, written): (Int, Int) = (0, 0)
+        var read: Int = unsafe martlet_base64_decode_blocks(text.baseAddress, text.count, out)
+        var written: Int = read / 4 * 3
         while read &+ 8 <= text.count {
             var word: Int64 = 0
             for index in 0..<4 {

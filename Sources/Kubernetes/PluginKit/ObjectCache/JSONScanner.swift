@@ -84,24 +84,18 @@ package struct JSONScanner {
 
     func end(ofValue start: Int) -> Int {
         let text: Span<UInt8> = bytes.span
-        var depth: Int = 0
         var position: Int = start
         while position < text.count {
             let current: UInt8 = text[position]
+            // Brackets and braces differ only in bit 0x20.
+            if current == 0x2c || current | 0x20 == 0x7d { break }
             if current == 0x22 {
                 position = Self.endOfString(position, in: text)
-                continue
+            } else if current | 0x20 == 0x7b {
+                position = JSON.endOfContainer(at: position, in: text) ?? text.count
+            } else {
+                position &+= 1
             }
-            // Brackets and braces differ only in bit 0x20.
-            if current | 0x20 == 0x7b {
-                depth &+= 1
-            } else if current | 0x20 == 0x7d {
-                if depth == 0 { break }
-                depth &-= 1
-            } else if current == 0x2c, depth == 0 {
-                break
-            }
-            position &+= 1
         }
         return position
     }

@@ -62,7 +62,7 @@ extension ResourceService {
             try await prefersCache(cursor, limit: limit),
             let list: CachedList = try await cachedList(selection, options)
         {
-            var page: Page = Page(revision: list.revision)
+            var page = Page(revision: list.revision)
             cursor.cached = list.objects.prefix(limit > 0 ? Int(limit) : .max)
             if cursor.cached.count < list.objects.count, let last = cursor.cached.last {
                 page.next = selection.token(after: last.key, at: list.revision)

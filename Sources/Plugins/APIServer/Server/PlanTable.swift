@@ -13,7 +13,7 @@ struct PlanTable: Sendable {
     private let sweptGeneration: Locked<Int> = Locked(0)
 
     func find(_ key: borrowing PlanKey) -> RequestPlan? {
-        let place: Int = Int(key.checksum) % Self.places
+        let place = Int(key.checksum) % Self.places
         let found: RequestPlan? = table.withLock { $0[place] }
         return found?.key?.matches(key) == true ? found : nil
     }

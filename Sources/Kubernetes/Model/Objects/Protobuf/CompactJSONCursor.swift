@@ -1,3 +1,4 @@
+import Documents
 import Glibc
 
 /// A position in compact JSON text, which moves over values without parsing them. It never reads
@@ -90,31 +91,25 @@ import Glibc
             return
         }
         // Brackets and braces differ only in bit 0x20.
-        guard first == 0x22 || first | 0x20 == 0x7b else { return fail() }
-        let count: Int = unsafe text.count
-        var (index, depth): (Int, Int) = (position, 0)
+        guard first | 0x20 == 0x7b else { return skipString() }
+        let end: Int? = unsafe JSON.endOfContainer(at: position, in: text.span)
+        if let end { position = end } else { fail() }
+    }
+
+    private mutating func skipString() {
+        guard next == 0x22, let base = unsafe UnsafeRawPointer(text.baseAddress) else {
+            return fail()
+        }
+        var (index, backslashes): (Int, Int) = (position, 0)
         repeat {
-            guard index < count else { return fail() }
-            let byte: UInt8 = unsafe text[index]
-            if byte == 0x22 {
-                guard let base = unsafe UnsafeRawPointer(text.baseAddress) else { return fail() }
-                var backslashes: Int
-                repeat {
-                    guard let quote = unsafe memchr(base + index + 1, 0x22, count &- index &- 1)
-                    else { return fail() }
-                    index = unsafe UnsafeRawPointer(quote) - base
-                    // The opening quote ends this search at the latest.
-                    backslashes = 0
-                    while unsafe text[index &- backslashes &- 1] == 0x5c { backslashes &+= 1 }
-                } while backslashes & 1 == 1
-            } else if byte | 0x20 == 0x7b {
-                depth &+= 1
-            } else if byte | 0x20 == 0x7d {
-                depth &-= 1
-            }
-            index &+= 1
-        } while depth > 0
-        position = index
+            guard let quote = unsafe memchr(base + index + 1, 0x22, text.count &- index &- 1)
+            else { return fail() }
+            index = unsafe UnsafeRawPointer(quote) - base
+            // The opening quote ends this search at the latest.
+            backslashes = 0
+            while unsafe text[index &- backslashes &- 1] == 0x5c { backslashes &+= 1 }
+        } while backslashes & 1 == 1
+        position = index &+ 1
     }
 
     /// The next quote or backslash.

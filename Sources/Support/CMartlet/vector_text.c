@@ -1,0 +1,118 @@
+// Reads long text with vector instructions, whose bit masks Swift's SIMD types do not offer.
+#include "vector_text.h"
+
+#include <string.h>
+
+#if defined(__x86_64__)
+#include <immintrin.h>
+#endif
+
+#define BLOCK 64
+
+// Each has one bit for each byte of a block.
+struct marks {
+    uint64_t quotes, backslashes, openers, closers;
+};
+
+// Brackets and braces differ only in bit 0x20.
+static inline struct marks find_marks(const uint8_t *block) {
+    struct marks found = {0};
+#if defined(__x86_64__)
+#define EQUAL(bytes, to) (uint64_t)_mm_movemask_epi8(_mm_cmpeq_epi8(bytes, _mm_set1_epi8(to)))
+    for (int offset = 0; offset < BLOCK; offset += 16) {
+        __m128i bytes = _mm_loadu_si128((const __m128i *)(block + offset));
+        __m128i folded = _mm_or_si128(bytes, _mm_set1_epi8(0x20));
+#else
+#define EQUAL(bytes, to) (uint64_t)((bytes) == (to))
+    for (int offset = 0; offset < BLOCK; offset++) {
+        uint8_t bytes = block[offset], folded = bytes | 0x20;
+#endif
+        found.quotes |= EQUAL(bytes, '"') << offset;
+        found.backslashes |= EQUAL(bytes, '\\') << offset;
+        found.openers |= EQUAL(folded, '{') << offset;
+        found.closers |= EQUAL(folded, '}') << offset;
+    }
+    return found;
+}
+
+// The bytes that a backslash escapes. `carry` is 1 if the first byte of the next block is one.
+static inline uint64_t find_escaped(uint64_t backslashes, uint64_t *carry) {
+    uint64_t escaped = *carry;
+    *carry = 0;
+    while ((backslashes &= ~escaped) != 0) {
+        uint64_t first = backslashes & -backslashes;
+        backslashes ^= first;
+        escaped |= first << 1;
+        *carry = first >> 63;
+    }
+    return escaped;
+}
+
+size_t martlet_json_container_length(const uint8_t *text, size_t count) {
+    // All bits of `in_string` are set if the block begins inside a string.
+    uint64_t in_string = 0, carry = 0;
+    size_t depth = 0, start = 0;
+    while (start < count) {
+        uint8_t padded[BLOCK];
+        const uint8_t *block = text + start;
+        if (count - start < BLOCK) block = memcpy(memset(padded, 0, BLOCK), block, count - start);
+        struct marks found = find_marks(block);
+        uint64_t quoted = found.quotes & ~find_escaped(found.backslashes, &carry);
+        if (in_string && !found.quotes && !found.backslashes) {
+            // A long string ends no sooner than at its next quote.
+            const uint8_t *quote = memchr(text + start, '"', count - start);
+            if (!quote) return 0;
+            while (quote[-1] == '\\') quote--;
+            start = (size_t)(quote - text);
+            continue;
+        }
+        // Each bit becomes the parity of the quotes up to it.
+        for (int shift = 1; shift < BLOCK; shift *= 2) quoted ^= quoted << shift;
+        quoted ^= in_string;
+        in_string = -(quoted >> 63);
+        for (uint64_t rest = (found.openers | found.closers) & ~quoted; rest; rest &= rest - 1) {
+            int place = __builtin_ctzll(rest);
+            depth += 2 * (found.openers >> place & 1) - 1;
+            if (depth == 0) return start + (size_t)place + 1;
+        }
+        start += BLOCK;
+    }
+    return 0;
+}
+
+#if defined(__x86_64__)
+typedef uint8_t characters __attribute__((vector_size(32)));
+
+__attribute__((target("avx2")))
+static size_t decode_blocks(const uint8_t *text, size_t count, uint8_t *out) {
+    const __m256i order = _mm256_broadcastsi128_si256(
+        _mm_setr_epi8(2, 1, 0, 6, 5, 4, 10, 9, 8, 14, 13, 12, -1, -1, -1, -1));
+    size_t read = 0;
+    for (; count - read >= 32; read += 32, out += 24) {
+        characters in;
+        memcpy(&in, text + read, 32);
+        characters upper = (characters)(in - 'A' < 26), lower = (characters)(in - 'a' < 26);
+        characters digit = (characters)(in - '0' < 10);
+        characters plus = (characters)(in == '+'), slash = (characters)(in == '/');
+        if (_mm256_movemask_epi8((__m256i)(upper | lower | digit | plus | slash)) != -1) break;
+        characters values = (upper & (in - 'A')) | (lower & (in - 'a' + 26)) |
+                            (digit & (in - '0' + 52)) | (plus & 62) | (slash & 63);
+        // Joins neighbors into 12 bits and those into 24, and then closes the gaps.
+        __m256i bits = _mm256_maddubs_epi16((__m256i)values, _mm256_set1_epi16(1 << 8 | 1 << 6));
+        bits = _mm256_madd_epi16(bits, _mm256_set1_epi32(1 << 16 | 1 << 12));
+        bits = _mm256_permutevar8x32_epi32(_mm256_shuffle_epi8(bits, order),
+                                           _mm256_setr_epi32(0, 1, 2, 4, 5, 6, 3, 7));
+        _mm_storeu_si128((__m128i *)out, _mm256_castsi256_si128(bits));
+        _mm_storel_epi64((__m128i *)(out + 16), _mm256_extracti128_si256(bits, 1));
+    }
+    return read;
+}
+#endif
+
+size_t martlet_base64_decode_blocks(const uint8_t *text, size_t count, uint8_t *out) {
+#if defined(__x86_64__)
+    if (__builtin_cpu_supports("avx2")) return decode_blocks(text, count, out);
+#endif
+    (void)text, (void)count, (void)out;
+    return 0;
+}
