@@ -15,7 +15,7 @@ let hot: [String] = words(
 /// No request, packet or pod start spends time in these, so no profile optimizes them.
 let cold: [String] = words(
     "CLI Settings Joining Recovery ManifestFolder Maintenance Supervisor Dashboard CRIClient "
-        + "DriverClient CSI Devices SignIn Inspection EtcdMember")
+        + "DriverClient CSI Devices SignIn Inspection EtcdMember ClusterSettings Configuring")
 
 /// These generate heavy load. Other tests take longer to optimize than to run.
 let loadTests: [String] = words(
@@ -232,6 +232,8 @@ let modules: [Target] = [
     module("Kubernetes/Access/GateCalls", "ObjectCache RemoteStore NIOCore"),
     // What the store holds about addresses that move.
     module("Kubernetes/PluginKit/AddressRecords", "Kinds"),
+    // What the store holds about the cluster's own configuration.
+    module("Kubernetes/ClusterSettings", "AddressRecords"),
     // Restricted store access for agents and the network process.
     module("Kubernetes/Access/NodeGate", "AddressRecords GateCalls GatewayKinds Pipeline"),
     // The values that configure plugins.
@@ -321,7 +323,10 @@ let modules: [Target] = [
             + "Logging NIOCore NIOPosix SwiftASN1 X509"),
     // Brings a cluster back: backups, their schedule, restore, import.
     module(
-        "Programs/Recovery", "APIServer Backup EtcdAPI Joining Migration Logging NIOCore NIOPosix"),
+        "Programs/Recovery",
+        "APIServer Backup ClusterSettings EtcdAPI Joining Migration Logging NIOCore NIOPosix"),
+    // Keeps hosts in step with the cluster's settings.
+    module("Programs/Configuring", "Recovery Logging NIOCore NIOPosix"),
     // Shows what the files of a store hold: `martlet dump`.
     module("Programs/Inspection", "Recovery ArgumentParser"),
     // Applies the folder of `--manifests`.
@@ -331,8 +336,8 @@ let modules: [Target] = [
     // Assembles the modules into processes.
     module(
         "Programs/Server",
-        "ClusterDNS Dashboard Housekeeping Ingress ManifestFolder MartletPlugin NodeAgent "
-            + "Planning ProcessRuntime Logging NIOCore NIOPosix"),
+        "ClusterDNS Configuring Dashboard Housekeeping Ingress ManifestFolder MartletPlugin "
+            + "NodeAgent Planning ProcessRuntime Logging NIOCore NIOPosix"),
     // A store member in the place of one of etcd.
     module("Programs/EtcdMember", "Server Logging NIOCore NIOPosix"),
     // Examines or cleans a host: `status`, `check`, `reset`.
@@ -378,6 +383,7 @@ let unitTests: [Target] = [
     tests("CEL", "CEL"),
     tests("CLI", "CLI TestSupport"),
     tests("ClusterDNS", "ClusterDNS"),
+    tests("ClusterSettings", "ClusterSettings"),
     tests("Controllers", "Controllers Scheduler TestSupport Logging"),
     tests("CustomSchemas", "CustomSchemas"),
     tests("Dashboard", "Dashboard TestSupport"),

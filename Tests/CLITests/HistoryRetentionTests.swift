@@ -9,12 +9,12 @@ import Testing
 @Suite struct HistoryRetentionTests {
     /// One revision a minute on top of an existing history, with a restart every five hours.
     @Test func keepsThePeriodFromItsFirstStartAcrossRestarts() {
-        var retention = HistoryRetention(seconds: HistoryRetention.defaultSeconds)
+        var retention = HistoryRetention(seconds: 86_400)
         var status = StoreStatus()
         for minute: Int64 in 0..<2000 {
             if minute % 300 == 0 {
                 retention = HistoryRetention(
-                    seconds: HistoryRetention.defaultSeconds, saved: retention.saved)
+                    seconds: 86_400, saved: retention.saved)
             }
             status.revision = 5000 + minute
             let target = retention.advance(byMilliseconds: 60_000, status, isUnderPressure: false)

@@ -6,8 +6,6 @@ package import Store
 /// Decides how much history to compact. Age is the server's running time, so neither a clock that
 /// jumps nor a long shutdown discards history.
 package struct HistoryRetention: Sendable {
-    package static let defaultSeconds: UInt64 = 86_400
-
     private let periodMilliseconds: Int64
     /// The store's revision at earlier times, oldest first.
     private var checkpoints: [(ageMilliseconds: Int64, revision: Int64)] = []

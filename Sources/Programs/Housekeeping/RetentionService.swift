@@ -10,29 +10,43 @@ import Supervisor
 
 /// Applies `HistoryRetention`. Every replica runs it, because each knows only its own disk.
 package struct RetentionService: Sendable {
-    let seconds: UInt64
+    /// The present period; 0 keeps all history.
+    let seconds: @Sendable () -> UInt64
     let store: any Store
     /// The replica's directory.
     let directory: String
     let log: Logger
 
-    package init(seconds: UInt64, store: any Store, directory: String, log: Logger) {
+    package init(
+        seconds: @escaping @Sendable () -> UInt64, store: any Store, directory: String, log: Logger
+    ) {
         (self.seconds, self.store, self.directory, self.log) = (seconds, store, directory, log)
     }
 
-    /// A crash keeps history longer by up to this much: one to ten minutes.
-    private var saveMilliseconds: UInt64 { min(600, max(60, seconds / 100)) * 1000 }
-
     /// Runs until the task is cancelled.
     package func run() async {
-        guard seconds > 0 else { return }
+        repeat {
+            let period = seconds()
+            if period > 0 {
+                await run(while: period)
+            } else {
+                try? await Task.sleep(for: .seconds(10))
+            }
+        } while !Task.isCancelled
+    }
+
+    /// Saves its checkpoints and returns when the period changes, or the task is cancelled.
+    private func run(while period: UInt64) async {
+        // A crash keeps history longer by up to this much: one to ten minutes.
+        let saveMilliseconds: UInt64 = min(600, max(60, period / 100)) * 1000
         let path: String = directory + "/retention.json"
         var retention = HistoryRetention(
-            seconds: seconds, saved: try? JSON.parse(Files.load(path)))
+            seconds: period, saved: try? JSON.parse(Files.load(path)))
         var last: MonotonicTime = .now()
         var lastSave: MonotonicTime = last
         var wasUnderPressure: Bool = false
-        while !Task.isCancelled {
+        var isOver: Bool = false
+        while !isOver {
             if let status: StoreStatus = try? await store.status(), status.revision > 0 {
                 let now: MonotonicTime = .now()
                 let isUnderPressure: Bool = HistoryRetention.isUnderPressure(
@@ -47,7 +61,8 @@ package struct RetentionService: Sendable {
                 if let target, status.leaderID != 0 { await compact(to: target) }
             }
             try? await Task.sleep(for: .milliseconds(retention.tickMilliseconds))
-            if Task.isCancelled || last.milliseconds(since: lastSave) >= saveMilliseconds {
+            isOver = Task.isCancelled || seconds() != period
+            if isOver || last.milliseconds(since: lastSave) >= saveMilliseconds {
                 // A failed save only keeps history longer after a restart.
                 let saved: Bytes = retention.saved.bytes()
                 try? await onThread { [path] in try Files.save(path, saved, mode: 0o600) }

@@ -1,4 +1,5 @@
 import Basics
+import Configuring
 import Documents
 import HTTP
 import Host
@@ -55,9 +56,15 @@ package struct ClusterHealth {
             checks.append(await check("store") { try await store() })
             if !layout.isStoreOnly {
                 checks.append(await check("api") { try await api() })
-                checks.append(await check("nodes") { try await nodes() })
+                var listed: [CoreV1.Node]?
+                checks.append(await check("nodes") { try await nodes(&listed) })
                 if checks.contains(where: { $0.name == "api" && $0.isHealthy }) {
                     checks.append(await check("sandboxes") { try await pods() })
+                    checks.append(await check("settings") { try await Self.settings(directory) })
+                }
+                if let listed {
+                    checks.append(
+                        await check("releases") { try await Self.releases(of: listed, directory) })
                 }
                 checks += await Self.backupCheck(directory)
                 checks += await Self.restoredVolumesCheck(directory)
@@ -189,11 +196,12 @@ package struct ClusterHealth {
         throw CommandError("not ready: " + lines.joined(separator: "; "))
     }
 
-    private func nodes() async throws -> String {
+    private func nodes(_ listed: inout [CoreV1.Node]?) async throws -> String {
         let client = try await AdminClient(directory, user: "kubernetes-admin")
         defer { client.connection.close() }
         let list: JSON? = try await client.call("GET", "/api/v1/nodes")
         let nodes: [CoreV1.Node] = (list?["items"]?.elements ?? []).map { CoreV1.Node($0) }
+        listed = nodes
         let names = Set(nodes.map(\.metadata.name))
         try require(
             none: layout.nodes.filter { !names.contains($0) }.map { "\($0) is not registered" }
@@ -265,8 +273,9 @@ package struct ClusterHealth {
             throw error
         }
         guard let found else { throw CommandError("\(name) is not registered") }
-        try require(none: Self.problems(CoreV1.Node(try Object.decode(found, as: .node))))
-        return "\(name) is Ready"
+        let node = CoreV1.Node(try Object.decode(found, as: .node))
+        try require(none: Self.problems(node))
+        return "\(name) is Ready, with release \(HostReleases.release(of: node))"
     }
 
     private static func problems(_ node: CoreV1.Node) -> [String] {

@@ -1,6 +1,7 @@
 import Addresses
 import Basics
 import CRI
+import Configuring
 import Documents
 import GateCalls
 import HTTP
@@ -66,11 +67,12 @@ package struct AgentProcess {
         await (runtime as? CRIRuntime)?.trySandbox()
         var configuration = NodeAgent.Configuration(
             nodeName: node, directory: directory.nodePath(node), hiddenPaths: [directory.path])
+        configuration.annotations = { HostReleases.annotations }
         if joined != nil {
             configuration.kubeletRoot = "/var/lib/kubelet"
             configuration.logRoot = "/var/log"
             configuration.annotations = { [pods = network.clusterRanges] in
-                Link.nodeAnnotations(outside: pods)
+                Link.nodeAnnotations(outside: pods).merging(HostReleases.annotations) { $1 }
             }
         }
         configuration.clusterDNS = network.nameserver(kubernetes)
@@ -82,9 +84,8 @@ package struct AgentProcess {
         configuration.port = try kubeletPort(
             configuration.settings, runtime.host,
             podRange: joined == nil ? network.clusterRange : nil)
-        if let seconds = kubernetes.volumeTrashSeconds {
-            configuration.volumeTrashSeconds = seconds
-        }
+        let shared = AgentSettings(directory, joined, flags: kubernetes, isSupervised: link != nil)
+        configuration.volumeTrashSeconds = shared.initialTrashSeconds
         configuration.gate = GateCaller(store)
         configuration.log = log
         let agent = try NodeAgent(configuration, store: store, runtime: runtime)
@@ -93,6 +94,9 @@ package struct AgentProcess {
         await withTaskGroup(of: Void.self) { tasks in
             tasks.addTask { await copier.recover() }
             tasks.addTask { await agent.run() }
+            tasks.addTask {
+                await shared.follow(store, log: log) { agent.setVolumeTrash(seconds: $0) }
+            }
             tasks.addTask { await membership?.run { await channel.currentConnection() != nil } }
             tasks.addTask {
                 let tunnels = TunnelKeeper(node: node, store: store, tls: tls, group: group)

@@ -1,4 +1,5 @@
 import Basics
+import Configuring
 import Host
 import Joining
 import ManifestFolder
@@ -58,10 +59,10 @@ package struct JoinedHost {
             options.restore, in: directory, isJoined: true, name: options.name)
         do {
             try AuthorityInstaller.installPending(in: directory)
-            let backups = try BackupSettings.resolve(options.backups, in: directory)
-            var setup = try HostSetup(directory, options)
+            let settings = try SettingsAtStart(directory, options, isRestored: restore != nil)
+            var setup = try HostSetup(directory, settings.optionsWithoutRepeats)
             try await setup.run(restoring: restore?.snapshot)
-            try backups.write(to: directory)
+            try settings.save()
             try restore?.commit()
             return setup
         } catch {

@@ -1,4 +1,5 @@
 import Basics
+import Configuring
 import Glibc
 import Host
 import Joining
@@ -59,7 +60,7 @@ package struct LocalCluster {
             }
             if restoresCounts.nodes, let count = restored.nodeCount { shape.nodeCount = count }
             _ = try RuntimeSettings.resolve(runtime, in: directory)
-            _ = try BackupSettings.resolve(backups, in: directory)
+            try prepareSettings(isRestored: true)()
             try restored.seed(shape)
             try restored.commit()
         } catch {
@@ -68,8 +69,19 @@ package struct LocalCluster {
         }
     }
 
+    /// Checks the flags that are settings of the cluster, and returns the step that saves them.
+    private func prepareSettings(isRestored: Bool = false) throws -> () throws -> Void {
+        guard shape.isStoreOnly else {
+            let options = HostOptions(kubernetes, backups: backups)
+            return try SettingsAtStart(directory, options, isRestored: isRestored).save
+        }
+        // All keys of such a store are its user's.
+        let resolved = try BackupSettings.resolve(backups, in: directory)
+        return { [directory] in try resolved.write(to: directory) }
+    }
+
     private func supervise() throws {
-        let backups = try BackupSettings.resolve(self.backups, in: directory)
+        let saveSettings = try prepareSettings()
         // Fails here once, rather than in every restart of every server.
         _ = try kubernetes.access.openAuditLog(.process)
         _ = try kubernetes.access.openSignIn(.process)
@@ -97,7 +109,7 @@ package struct LocalCluster {
         }
         try network?.write(to: directory)
         try settings.write(to: directory)
-        try backups.write(to: directory)
+        try saveSettings()
         try checkPortsAreFree(layout, hasNetwork: settings.kind != .simulated)
         try AuthorityInstaller.installPending(in: directory)
         if let note = flags?.note(after: directory) { notices.append(note) }

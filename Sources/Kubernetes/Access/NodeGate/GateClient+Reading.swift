@@ -54,7 +54,9 @@ extension GateClient {
     func visibility(of range: KeyRange) -> Visibility {
         if range == .prefix(Bytes("/martlet/servers/".utf8)) { return .everything }
         switch self {
-        case .agent: if range == .key(TunnelParking.key(of: host)) { return .everything }
+        case .agent:
+            if range == .key(TunnelParking.key(of: host)) { return .everything }
+            if range == .prefix(Bytes("/martlet/settings/hosts".utf8)) { return .everything }
         case .network:
             // The pool's key shows nothing until there is a pool.
             if [.key(Self.gatewayDefinitionKey), .key(Self.poolKey)].contains(range) {

@@ -24,8 +24,11 @@ package final class VolumeReclaimer: Sendable {
 
     private static let retryMilliseconds: UInt64 = 5_000
 
+    /// As good as for ever, and still a time that can be calculated with.
+    private static let secondsMax: Int64 = 1 << 37
+
     private let storage: LocalStorage
-    private let retentionSeconds: Int64
+    private let retentionSeconds: Watched<Int64>
     private let log: Logger
     private let known: Watched<Known> = Watched(Known())
     /// Whether the last sweep took out of the trash all that belongs to a volume again.
@@ -34,8 +37,13 @@ package final class VolumeReclaimer: Sendable {
 
     package init(_ storage: LocalStorage, retentionSeconds: UInt64, log: Logger) {
         self.storage = storage
-        self.retentionSeconds = Int64(clamping: retentionSeconds)
+        self.retentionSeconds = Watched(Int64(clamping: retentionSeconds))
         self.log = log
+    }
+
+    /// Also applies to what is in the trash already.
+    package func setRetention(seconds: UInt64) {
+        retentionSeconds.update { $0 = Int64(clamping: seconds) }
     }
 
     /// Runs until the task is cancelled.
@@ -156,13 +164,15 @@ package final class VolumeReclaimer: Sendable {
 
     /// Apart from the sweeps, which must not wait for the removal of a large directory.
     private func expire() async {
-        let pause = UInt64(min(max(retentionSeconds / 10, 1), 60)) * 1_000
         while true {
             await isSwept.wait { $0 }
             guard !Task.isCancelled else { return }
-            let cutoff = ClockSteps.ofProcess().cutoff(seconds: retentionSeconds, now: .now())
+            let seconds = retentionSeconds.value
+            let cutoff = ClockSteps.ofProcess().cutoff(
+                seconds: min(seconds, Self.secondsMax), now: .now())
             _ = await purge(through: cutoff.seconds)
-            try? await Task.sleep(for: .milliseconds(pause))
+            let pause = UInt64(min(max(seconds / 10, 1), 60)) * 1_000
+            await retentionSeconds.wait(milliseconds: pause) { $0 != seconds }
         }
     }
 

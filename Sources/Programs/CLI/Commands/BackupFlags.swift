@@ -3,7 +3,7 @@ import Backup
 import Basics
 import Settings
 
-/// The backup schedule of `martlet up` and of a joined server. The data directory remembers it.
+/// The backup schedule of `martlet up` and of a joined server.
 struct BackupFlags: ParsableArguments {
     @Option(
         help: ArgumentHelp(

@@ -1,5 +1,5 @@
 import ArgumentParser
-import Basics
+import ClusterSettings
 import Server
 
 struct RetentionFlags<Scope: FlagScope>: ParsableArguments {
@@ -19,15 +19,8 @@ struct RetentionFlags<Scope: FlagScope>: ParsableArguments {
             """, valueName: "duration"))
     var volumeTrashRetention: String?
 
-    var seconds: UInt64? { historyRetention.flatMap(Self.seconds) }
-
-    var trashSeconds: UInt64? {
-        volumeTrashRetention.flatMap(Self.seconds) ?? seconds.map { $0 == 0 ? .max : $0 }
-    }
-
-    private static func seconds(_ text: String) -> UInt64? {
-        Duration(parsing: text, allowsDays: true) == .zero ? 0 : SnapshotOptions.seconds(text)
-    }
+    var seconds: UInt64? { historyRetention.flatMap(Setting.seconds) }
+    var trashSeconds: UInt64? { volumeTrashRetention.flatMap(Setting.seconds) }
 
     private var given: [(flag: String, text: String)] {
         [
@@ -39,7 +32,7 @@ struct RetentionFlags<Scope: FlagScope>: ParsableArguments {
     var arguments: [String] { given.map { "\($0.flag)=\($0.text)" } }
 
     func validate() throws {
-        for (flag, text) in given where Self.seconds(text) == nil {
+        for (flag, text) in given where Setting.seconds(text) == nil {
             throw ValidationError(
                 "\(flag): \"\(text)\" is not 0 or a duration such as 90m, 24h or 7d")
         }

@@ -1,5 +1,5 @@
 import ArgumentParser
-import Basics
+import ClusterSettings
 import Recovery
 import Server
 import Settings
@@ -47,10 +47,6 @@ struct SnapshotOptions: ParsableArguments {
     }
 
     static func seconds(_ text: String) -> UInt64? {
-        guard let duration = Duration(parsing: text, allowsDays: true),
-            (1..<86_400 << 20).contains(duration.wholeSeconds),
-            duration == .seconds(duration.wholeSeconds)
-        else { return nil }
-        return UInt64(duration.wholeSeconds)
+        Setting.seconds(text).flatMap { $0 > 0 ? $0 : nil }
     }
 }

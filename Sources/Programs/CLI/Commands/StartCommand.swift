@@ -1,4 +1,6 @@
 import ArgumentParser
+import ClusterSettings
+import Configuring
 import Glibc
 import Host
 import Settings
@@ -105,6 +107,7 @@ struct StartCommand: ParsableCommand {
         try Files.ensureDirectory(directory.path, mode: 0o700)
         let ports: [String] = try named?.choosePorts(besides: expanded) ?? []
         try named?.avoidOthersRanges()
+        try SettingFlags.forget(own.forget, in: directory)
         let log: String = directory.path + "/up.log"
         if let code = try BackgroundStart.run(arguments + ports, logPath: log) {
             if picksRuntime, geteuid() != 0 {

@@ -9,8 +9,8 @@ struct StatusCommand: AsyncParsableCommand {
         commandName: "status", abstract: "Say whether the cluster is healthy, and what is not.",
         discussion: """
             Checks this host's processes and certificates, the replicas, the API, the nodes, the \
-            pods' sandboxes and this server's scheduled backups. Exits with 0 only if all are \
-            healthy.
+            pods' sandboxes, the settings and this server's scheduled backups, and shows each \
+            host's release. Exits with 0 only if all are healthy.
             """)
 
     @OptionGroup var cluster: ClusterNameFlag

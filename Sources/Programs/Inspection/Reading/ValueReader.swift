@@ -12,9 +12,10 @@ struct ValueReader {
     /// Why the keys that belong to the source are of no use.
     var keyProblem: String?
 
-    /// Secrets, join tokens, and the dashboard's sessions.
+    /// Secrets, join tokens, the dashboard's sessions, and the credentials of a backup remote.
     private static let secretPrefixes: [Bytes] = [
         "/registry/secrets/", "/martlet/tokens/", "/martlet/dashboard/",
+        "/martlet/settings/cluster",
     ].map { Bytes($0.utf8) }
     /// Other annotations of a Secret may repeat its data, as those of kubectl and kapp do.
     private static let harmlessAnnotations: [String] = [

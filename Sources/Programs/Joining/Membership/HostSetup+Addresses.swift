@@ -1,14 +1,15 @@
 import AddressRecords
 import Addresses
-import Basics
-import Host
+package import Basics
+package import Host
 import Kinds
 import Settings
 
 /// The checks of `--api-address` and `--address-pool`.
 extension HostSetup {
-    func checkMovingAddresses() throws(CommandError) {
-        var nodes: [IPAddress: String] = [:]
+    /// Throws if the addresses collide with the cluster's ranges, its servers or these nodes.
+    package func checkMovingAddresses(nodes: [IPAddress: String] = [:]) throws(CommandError) {
+        var nodes = nodes
         for server in try KnownServers(directory).all where !server.name.isEmpty {
             if let address = IPAddress(server.host) { nodes[address] = server.name }
         }
@@ -37,7 +38,7 @@ extension HostSetup {
     }
 
     /// For a host that gets the flag later. Another server may have had it first, and answer.
-    func checkChangedAPIAddress() throws(CommandError) {
+    package func checkChangedAPIAddress() throws(CommandError) {
         guard try HostSettings.read(directory)?.apiAddress != host.apiAddress else { return }
         try checkMovingAddresses()
         try checkAPIAddressIsFree(
@@ -65,7 +66,9 @@ extension HostSetup {
 
     /// Takes over the API's address, unless the flag names one. Clients use one port there.
     mutating func adoptAPIAddress(_ cluster: ClusterDescription) throws(CommandError) {
-        guard options.apiAddress == nil, let shared = cluster.apiAddress else { return }
+        guard options.apiAddress == nil else { return }
+        host.apiAddress = nil
+        guard let shared = cluster.apiAddress else { return }
         guard options.role == .agent || shared.port == host.apiPort else {
             throw CommandError(
                 "the API has the address \(shared); pass --api-port \(shared.port), or"

@@ -81,7 +81,6 @@ package struct HostSetup {
         try network.write(to: directory)
         try runtime.write(to: directory)
         try directory.write(layout)
-        if let pool = options.addressPool { try PoolRequest(directory).write(pool) }
         try host.write(to: directory)
         Files.remove(pendingPath)
         Files.remove(rejoinPath)

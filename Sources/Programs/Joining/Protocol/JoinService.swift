@@ -17,6 +17,7 @@ import Store
 /// A server's side of joining: tokens, registration, certificates and removal.
 public final class JoinService: Sendable {
     private let cluster: ClusterDescription
+    private let directory: DataDirectory
     private let own: ServerAddress
     private let credentials: HostCredentials
     private let store: any Store
@@ -37,6 +38,7 @@ public final class JoinService: Sendable {
     ) async throws {
         self.cluster = cluster
         self.own = own
+        self.directory = directory
         self.credentials = credentials
         self.admin = admin
         sharedKeys = SharedKeys(directory)
@@ -94,7 +96,9 @@ public final class JoinService: Sendable {
             return try JoinCoding.encode(try await rotation.progress(of: try await hosts.names()))
         case .describe:
             try await authenticate(try JoinCoding.decode(body))
-            return try JoinCoding.encode(cluster)
+            var current = cluster
+            current.apiAddress = try HostSettings.read(directory)?.sharedServer
+            return try JoinCoding.encode(current)
         case .register:
             return try JoinCoding.encode(try await register(try JoinCoding.decode(body)))
         case .listTokens: return try JoinCoding.encode(try await tokens.all())

@@ -20,6 +20,8 @@ package import Supervisor
 /// `martlet up` share a folder, so there only the leader does.
 package final class BackupSchedule: Sendable {
     private struct State {
+        /// They change only between two rounds.
+        var settings: BackupSettings
         /// The newest backup that the remote is known to have.
         var uploaded: BackupName?
         var remoteNames: [String] = []
@@ -37,7 +39,7 @@ package final class BackupSchedule: Sendable {
     private static let defaultSeconds: UInt64 = 6 * 3600
 
     private let directory: DataDirectory
-    private let settings: BackupSettings
+    private let latest: @Sendable () -> BackupSettings?
     private let maker: BackupMaker
     private let replica: Replica
     private let store: any Store
@@ -46,47 +48,69 @@ package final class BackupSchedule: Sendable {
     private let name: String
     private let isJoined: Bool
     private let isStoreOnly: Bool
-    private let snapshotFolder: String
-    private let everySeconds: UInt64
-    private let keep: Int
-    private let state: Locked<State> = Locked(State())
+    private let snapshots: SnapshotSchedule.Options
+    private let state: Locked<State>
 
+    private var settings: BackupSettings { state.withLock { $0.settings } }
+    private var keep: Int { settings.keep ?? snapshots.keep }
     private var folder: String { settings.folder(in: directory) }
 
-    /// Nil if this server takes no backups.
+    /// 0 while the schedule is off.
+    private var everySeconds: UInt64 {
+        guard isJoined || settings.isGiven else { return 0 }
+        return settings.everySeconds
+            ?? (snapshots.everySeconds > 0 ? snapshots.everySeconds : Self.defaultSeconds)
+    }
+
+    /// Nil if this server can never take backups.
+    ///
+    /// - Parameter latest: the cluster's settings; nil keeps those of the data directory.
     package init?(
         _ directory: DataDirectory, layout: ClusterLayout, replicaName: String,
         snapshots: SnapshotSchedule.Options, replica: Replica, store: any Store, log: Logger,
-        link: SupervisorLink?
+        link: SupervisorLink?, latest: @escaping @Sendable () -> BackupSettings?
     ) throws {
-        self.directory = directory
-        settings = try BackupSettings.read(directory)
+        let settings = try BackupSettings.read(directory)
+        guard layout.holdsAllReplicas, !layout.isStoreOnly || settings.isGiven else { return nil }
+        (self.directory, self.latest, self.snapshots) = (directory, latest, snapshots)
+        state = Locked(State(settings: settings))
         isJoined = directory.isJoinedHost
-        let snapshotSeconds: UInt64 = snapshots.everySeconds
-        everySeconds =
-            settings.everySeconds ?? (snapshotSeconds > 0 ? snapshotSeconds : Self.defaultSeconds)
-        guard isJoined || settings.isGiven, everySeconds > 0 else { return nil }
         maker = try BackupMaker(directory)
-        keep = settings.keep ?? snapshots.keep
         name = isJoined ? replicaName : "local"
         isStoreOnly = layout.isStoreOnly
-        snapshotFolder = snapshots.folder
         (self.replica, self.store, self.log, self.link) = (replica, store, log, link)
     }
 
     /// Works until it is cancelled.
     @Sendable package func run() async {
         while !Task.isCancelled {
-            if isJoined ? replica.status.leaderID != 0 : replica.status.role == .leader {
+            if let new = latest(), new != settings { adopt(new) }
+            if everySeconds > 0,
+                isJoined ? replica.status.leaderID != 0 : replica.status.role == .leader
+            {
                 await attempt("backups") { try await takeIfDue() }
                 await attempt("remote backups") { try await onThread { try self.upload() } }
                 await attempt("the list of backups") { try await publish() }
             }
-            try? await Task.sleep(for: .seconds(min(5, max(1, everySeconds / 10))))
+            let pause: UInt64 = everySeconds == 0 ? 5 : min(5, max(1, everySeconds / 10))
+            try? await Task.sleep(for: .seconds(pause))
+        }
+    }
+
+    /// Failed steps are tried again at once, and a new remote or recipient gets the newest backup.
+    private func adopt(_ new: BackupSettings) {
+        state.withLock { state in
+            if (new.remoteText, new.recipients) != (
+                state.settings.remoteText, state.settings.recipients
+            ) {
+                (state.uploaded, state.remoteNames, state.complete.remote) = (nil, [], nil)
+            }
+            (state.settings, state.failures) = (new, [:])
         }
     }
 
     package func writeMetrics(to text: inout MetricsText) {
+        guard everySeconds > 0 else { return }
         text.gauge("martlet_backup_interval_seconds", "Time between backups.", everySeconds)
         let (newest, uploaded) = state.withLock { $0.complete }
         let targets = [("local", newest)] + (settings.remote == nil ? [] : [("remote", uploaded)])
@@ -282,7 +306,7 @@ package final class BackupSchedule: Sendable {
         guard !isStoreOnly else { return }
         let (names, published) = state.withLock { ($0.remoteNames, $0.published) }
         let local: [BackupCatalog.Entry] = try await onThread { [self] in
-            try BackupCatalog.local(directory, snapshotFolder: snapshotFolder)
+            try BackupCatalog.local(directory, snapshotFolder: snapshots.folder)
         }
         let copies: [BackupCatalog.Entry]? = settings.remote.map {
             BackupCatalog.remote($0, names, server: name, local: local)

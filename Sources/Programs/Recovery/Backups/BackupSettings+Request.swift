@@ -1,39 +1,98 @@
+package import ClusterSettings
 import Host
 package import Settings
 
 extension BackupSettings {
     package var remote: BackupRemote? { remoteText.flatMap(BackupRemote.init) }
 
+    /// All but the folder, which is this host's own.
+    package var values: SettingValues {
+        get {
+            [
+                .backupEvery: everySeconds.map(Setting.text(seconds:)),
+                .backupKeep: keep.map(String.init),
+                .backupVolumes: hasVolumes ? "true" : nil,
+                .backupConsistent: isConsistent == true ? "true" : nil,
+                .backupRemote: remoteText,
+                .backupRecipient: recipients.isEmpty ? nil : recipients.joined(separator: "\n"),
+            ]
+        }
+        set {
+            everySeconds = Setting.seconds(newValue.text(.backupEvery))
+            keep = Int(newValue.text(.backupKeep)).map { max($0, 1) }
+            hasVolumes = newValue.has(.backupVolumes)
+            if newValue.has(.backupConsistent) != (isConsistent == true) {
+                isConsistent = newValue.has(.backupConsistent) ? true : nil
+            }
+            remoteText = newValue.has(.backupRemote) ? newValue[.backupRemote] : nil
+            // Release 0.4 does not start with recipients and no remote.
+            recipients = remoteText == nil ? [] : Self.recipients(in: newValue)
+        }
+    }
+
     /// The settings for this run. What the flags give is checked against this host; what is only
     /// remembered never keeps a server from starting.
+    ///
+    /// - Parameter isApplied: false for a flag that is only repeated.
     package static func resolve(
-        _ request: Request, in directory: DataDirectory
+        _ request: Request, in directory: DataDirectory,
+        applying isApplied: (Setting) -> Bool = { _ in true }
     ) throws -> BackupSettings {
-        var settings: BackupSettings = try read(directory)
-        settings.everySeconds = request.everySeconds ?? settings.everySeconds
-        settings.keep = request.keep ?? settings.keep
-        settings.folder = request.folder.map { DataDirectory($0).path } ?? settings.folder
-        settings.hasVolumes = request.hasVolumes ?? settings.hasVolumes
-        settings.isConsistent = request.isConsistent ?? settings.isConsistent
-        guard settings.hasVolumes || request.isConsistent != true else {
+        var settings = try read(directory)
+        let given = try request.values().filter(isApplied)
+        let wanted = settings.values.overlaid(with: given)
+        guard wanted.has(.backupVolumes) || !given.has(.backupConsistent) else {
             throw CommandError("--backup-consistent needs --backup-volumes")
         }
-        settings.remoteText = request.remote ?? settings.remoteText
-        if request.remote == "none" { (settings.remoteText, settings.recipients) = (nil, []) }
-        if !request.recipients.isEmpty { settings.recipients = request.recipients }
-        guard (settings.remoteText == nil) == settings.recipients.isEmpty else {
-            throw CommandError(
-                "--backup-remote and --backup-recipient need each other: remote copies are always"
-                    + " encrypted")
+        if given[.backupRemote] != nil || given[.backupRecipient] != nil {
+            guard wanted.has(.backupRemote) == wanted.has(.backupRecipient) else {
+                throw CommandError(
+                    "--backup-remote and --backup-recipient need each other: remote copies are"
+                        + " always encrypted")
+            }
+            try checkRemote(wanted)
         }
-        guard let text = settings.remoteText, request.remote != nil || !request.recipients.isEmpty
-        else { return settings }
-        if text.hasPrefix("/") { settings.remoteText = ":local:" + text }
-        guard settings.remote != nil else {
-            throw CommandError("--backup-remote is rclone's REMOTE:PATH, or an absolute path")
-        }
-        _ = try HostProgram.require("rclone")
-        try BackupEncryption.check(recipients: settings.recipients)
+        settings.values = wanted
+        if given[.backupConsistent] != nil { settings.isConsistent = request.isConsistent }
+        settings.folder = request.folder.map { DataDirectory($0).path } ?? settings.folder
         return settings
+    }
+
+    /// Throws unless this host can use the remote and the recipients among these values. Blocking.
+    package static func checkRemote(_ values: SettingValues) throws {
+        if values.has(.backupRemote) {
+            guard BackupRemote(values.text(.backupRemote)) != nil else {
+                throw CommandError("--backup-remote is rclone's REMOTE:PATH, or an absolute path")
+            }
+            _ = try HostProgram.require("rclone")
+        }
+        if values.has(.backupRecipient) {
+            try BackupEncryption.check(recipients: recipients(in: values))
+        }
+    }
+
+    private static func recipients(in values: SettingValues) -> [String] {
+        values.text(.backupRecipient).split(separator: "\n").map(String.init)
+    }
+}
+
+extension BackupSettings.Request {
+    /// The settings that these flags name.
+    package func values() throws -> SettingValues {
+        var values: SettingValues = [
+            .backupEvery: everySeconds.map(Setting.text(seconds:)),
+            .backupKeep: keep.map(String.init),
+            .backupVolumes: hasVolumes.map(String.init),
+            .backupConsistent: isConsistent.map(String.init),
+            .backupRemote: remote,
+            .backupRecipient: remote == "none" ? "none" : nil,
+        ]
+        if !recipients.isEmpty { values[.backupRecipient] = recipients.joined(separator: "\n") }
+        for setting in values.settings {
+            do { values[setting] = try setting.normalized(values.text(setting)) } catch {
+                throw CommandError("--\(error)")
+            }
+        }
+        return values
     }
 }

@@ -16,7 +16,7 @@ package struct ClusterRestore {
     /// What laying out a cluster makes.
     private static let laidOut: [String] =
         ["cluster.json", "kubeconfig", "pki", "runtime.json", "network.json", "backup.json"]
-        + (1...5).map { "replica-\($0)" }
+        + ["settings.json"] + (1...5).map { "replica-\($0)" }
     /// What does not make a directory too full for a backup.
     private static let tolerated: Set<String> = [
         "lock", "lost+found", "backups", "snapshots", "up.log", BackupIndex.folderName,

@@ -1,6 +1,7 @@
 import AddressRecords
 import Addresses
 import Basics
+import Configuring
 import Joining
 import Kinds
 import Logging
@@ -11,17 +12,22 @@ import Store
 import Supervisor
 
 extension ControlPlane {
-    /// Stores the pool of `--address-pool`, and competes for the API's address until the stop.
-    /// Returns once a server answers at that address, or has had its time to take it.
-    func serveAddresses(_ pipeline: WritePipeline, until stop: StopLatch) async throws {
-        guard let host = try HostSettings.read(directory) else { return }
-        Task { await stop.run { await PoolRequest(directory).store(through: pipeline, log: log) } }
-        guard let address = host.apiAddress else { return }
-        let key: Bytes = AddressLease.Scope.api.key(of: address)
-        let earlier: KeyValue? = try? await store.record(key)
-        let announcer = Announcer(.api, host: host.identity.name, store: store, log: log)
-        announcer.want([address])
+    /// Follows the cluster's settings, and competes for the API's address, until the stop. Returns
+    /// once a server answers at that address, or has had its time to take it.
+    func followSettings(_ pipeline: WritePipeline, until stop: StopLatch) async throws {
+        let (name, address) = (replica.name, settings.apiAddress)
+        let key: Bytes? = address.map(AddressLease.Scope.api.key(of:))
+        let earlier: KeyValue? = if let key { try? await store.record(key) } else { nil }
+        let announcer = Announcer(.api, host: name, store: store, log: log)
         Task { await stop.run(announcer.run) }
+        Task { [settings] in
+            await stop.run {
+                await settings.run(pipeline) {
+                    announcer.want(settings.apiAddress.map { [$0] } ?? [])
+                }
+            }
+        }
+        guard let address, let key else { return }
         if Link.all()?.contains(where: { $0.reaches(address) }) == false {
             return log.warning("the API's address \(address) is not in a subnet of this host")
         }
@@ -30,7 +36,7 @@ extension ControlPlane {
             // A backup or the last run may have left a Lease whose holder is gone.
             if let stored = try? await store.record(key),
                 let lease = (try? Object.decode(stored, as: .lease)).flatMap(AddressLease.init),
-                lease.holder != host.identity.name || stored.modRevision != earlier?.modRevision
+                lease.holder != name || stored.modRevision != earlier?.modRevision
             {
                 if let machine = lease.answeredBy {
                     return log.warning("the machine \(machine) has the API's address \(address)")

@@ -24,7 +24,6 @@ extension ControlPlane {
         cluster.proxyMode = network.proxyMode.rawValue
         cluster.disabled = kubernetes.disabled.map(\.rawValue).sorted()
         cluster.tlsNames = host.tlsNames
-        cluster.apiAddress = host.sharedServer
         cluster.storeEndpoints = layout.externalStore?.endpoints ?? []
         cluster.takesWitnesses = admin != nil
         cluster.encryptsSecrets = SharedKeys(directory).hasSecretsKey

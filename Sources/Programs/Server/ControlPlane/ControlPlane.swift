@@ -1,5 +1,6 @@
 import APIServer
 import Basics
+import Configuring
 import HTTP
 import Host
 import Joining
@@ -23,6 +24,7 @@ struct ControlPlane {
     var store: any Store
     let log: Logger
     let kubernetes: KubernetesOptions
+    let settings: ServerSettings
     var limits = HTTPLimits()
     var snapshotFolder: String?
     /// Nil on an external etcd.
@@ -98,9 +100,10 @@ struct ControlPlane {
         }
         Task { await stop.run(server.maintainAPIService) }
         if let join { Task { await stop.run(join.run) } }
+        await settings.begin(server.pipeline)
         if join != nil { Task { await stop.run(keepKubeconfigCurrent) } }
         Task { await stop.run(server.followConfiguration) }
-        try await serveAddresses(server.pipeline, until: stop)
+        try await followSettings(server.pipeline, until: stop)
         return port
     }
 

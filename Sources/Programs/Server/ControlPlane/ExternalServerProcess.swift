@@ -1,5 +1,6 @@
 import APIServer
 import Basics
+import Configuring
 import HTTP
 import Housekeeping
 package import Logging
@@ -40,9 +41,11 @@ package struct ExternalServerProcess {
         let wait = ExternalStoreWait(external, endpoints, tls, group)
         var port: HTTPServer?
         if await waitForStore(store, wait, stop) {
+            let settings = try await ServerSettings(
+                directory, store: store, kubernetes, log: log, link: link)
             let plane = try await ControlPlane(
                 directory: directory, replica: replica, store: store, log: log,
-                kubernetes: kubernetes
+                kubernetes: kubernetes, settings: settings
             ).withEncryption()
             port = try await plane.serve(APIServer.eventLoops, until: stop)
             link?.send(.ready)

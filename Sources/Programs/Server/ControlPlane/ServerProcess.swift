@@ -1,5 +1,6 @@
 import APIServer
 import Basics
+import Configuring
 import EtcdAPI
 import Glibc
 import HTTP
@@ -40,9 +41,15 @@ package struct ServerProcess {
         let store = LocalStore(running)
         let admin: ReplicaAdmin = ReplicaAdmin(
             running, folder: directory.replicaPath(replica.number) + "/snapshots")
+        let settings: ServerSettings? =
+            layout.isStoreOnly
+            ? nil
+            : try await ServerSettings(
+                directory, store: store, options.kubernetes, log: log, link: link)
         let backups: BackupSchedule? = try BackupSchedule(
             directory, layout: layout, replicaName: replica.name, snapshots: snapshots,
-            replica: running, store: store, log: log, link: link)
+            replica: running, store: store, log: log, link: link
+        ) { settings?.backups }
         let storePorts = try await startStorePorts(store, running, admin, backups, early, group)
         for port in storePorts {
             let place: String = port.port == 0 ? "a Unix socket" : "port \(port.port)"
@@ -51,15 +58,15 @@ package struct ServerProcess {
         watchDirectory(group, stop)
         var apiPort: HTTPServer?
         if await waitForStore(store, running, stop) {
-            let plane =
-                layout.isStoreOnly
-                ? nil
-                : try await ControlPlane(
+            var plane: ControlPlane?
+            if let settings {
+                plane = try await ControlPlane(
                     directory: directory, replica: replica, store: store, log: log,
-                    kubernetes: options.kubernetes, limits: limits,
+                    kubernetes: options.kubernetes, settings: settings, limits: limits,
                     snapshotFolder: snapshots.folder, admin: admin,
                     isOutOfService: { running.isOutOfService }
                 ).withEncryption()
+            }
             apiPort = try await plane?.serve(APIServer.eventLoops, until: stop)
             try noteBootstrap()
             // In etcd's words, for which scripts wait.
@@ -108,7 +115,9 @@ package struct ServerProcess {
             log.info("\(replica.name) is a witness, and serves no clients")
             link?.send(.ready)
             options.whenReady()
-            await stop.wait()
+            await stop.run { [directory, name = replica.name] in
+                if directory.isJoinedHost { await HostReleases.report(witness: name, in: store) }
+            }
         }
         await staying
         for port in ports { await port.stop() }
@@ -307,9 +316,9 @@ package struct ServerProcess {
             snapshots, running, logPath: directory.replicaPath(replica.number) + "/log", log: log,
             link: link)
         let compaction = options.compaction.map { AutoCompactionService($0, store, log) }
+        let (settings, flag) = (plane?.settings, options.kubernetes.historyRetentionSeconds)
         let retention = RetentionService(
-            seconds: options.kubernetes.historyRetentionSeconds
-                ?? (layout.isStoreOnly ? 0 : HistoryRetention.defaultSeconds),
+            seconds: { settings?.historySeconds ?? flag ?? 0 },
             store: store, directory: directory.replicaPath(replica.number), log: log)
         await withTaskGroup(of: Void.self) { tasks in
             if let plane {

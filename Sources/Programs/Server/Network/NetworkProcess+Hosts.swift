@@ -56,7 +56,8 @@ extension NetworkProcess {
                 found += ports.sorted().map { AddressPort(address, $0) }
             }
         }
-        if let address = joined?.apiAddress {
+        // The address may have changed since the start.
+        if let address = ((try? HostSettings.read(directory)) ?? joined)?.apiAddress {
             found += Set(servers.all.map(\.port)).sorted().map { AddressPort(address, $0) }
         }
         for endpoint in storeEndpoints {

@@ -2,7 +2,8 @@ import Basics
 import Documents
 package import Host
 
-/// The backup schedule, remembered in `DATA-DIR/backup.json`. Nil means the default.
+/// `DATA-DIR/backup.json`: this host's folder for backups, and its last-known copy of the
+/// cluster's schedule. Nil means the default.
 package struct BackupSettings: Codable, Sendable, Equatable {
     /// What the flags ask for. Nil or empty keeps what is remembered.
     package struct Request: Sendable, Equatable {

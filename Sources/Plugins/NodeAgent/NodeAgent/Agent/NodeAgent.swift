@@ -151,6 +151,9 @@ public final class NodeAgent: Sendable {
             directory: configuration.directory, name: "agent", log: configuration.log)
     }
 
+    /// Replaces `Configuration.volumeTrashSeconds`.
+    package func setVolumeTrash(seconds: UInt64) { reclaimer.setRetention(seconds: seconds) }
+
     /// Runs until the task is cancelled; pods run on after it.
     public func run() async {
         runtime.setEventHandler { [mailbox, events] event in

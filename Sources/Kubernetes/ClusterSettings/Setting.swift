@@ -1,0 +1,124 @@
+import AddressRecords
+import Basics
+
+/// One setting of a cluster. Its key is also the name of its flag.
+package enum Setting: String, Sendable, CaseIterable {
+    case backupEvery = "backup-every"
+    case backupKeep = "backup-keep"
+    case backupVolumes = "backup-volumes"
+    case backupConsistent = "backup-consistent"
+    case backupRemote = "backup-remote"
+    case backupRecipient = "backup-recipient"
+    case apiAddress = "api-address"
+    case addressPool = "address-pool"
+    case historyRetention = "history-retention"
+    case volumeTrashRetention = "volume-trash-retention"
+
+    package enum Syntax: Sendable {
+        case duration, count, boolean, address, pool
+        /// A place for backups, which may hold credentials.
+        case destination
+        /// Several items, one on each line.
+        case list
+    }
+
+    private static let bytesMax: Int = 16 << 10
+
+    /// How a value is written, and what holds without one.
+    package var definition: (syntax: Syntax, fallback: String) {
+        switch self {
+        case .backupEvery: (.duration, "as --snapshot-every, or 6h")
+        case .backupKeep: (.count, "as --snapshot-keep, or 10")
+        case .backupVolumes, .backupConsistent: (.boolean, "false")
+        case .backupRemote: (.destination, "none")
+        case .backupRecipient: (.list, "none")
+        case .apiAddress: (.address, "none")
+        case .addressPool: (.pool, "none")
+        case .historyRetention: (.duration, "24h")
+        case .volumeTrashRetention: (.duration, "as history-retention")
+        }
+    }
+
+    /// The setting without which this one cannot work.
+    package var prerequisite: Setting? {
+        switch self {
+        case .backupRemote: .backupRecipient
+        case .backupConsistent: .backupVolumes
+        default: nil
+        }
+    }
+
+    package var isForBackups: Bool { rawValue.hasPrefix("backup-") }
+    package var isAddress: Bool { [.address, .pool].contains(definition.syntax) }
+    package var isRetention: Bool { rawValue.hasSuffix("-retention") }
+
+    package init(key: String) throws(SettingError) {
+        guard key != "backup-dir" else {
+            throw SettingError("backup-dir is a folder of one host: start it with --backup-dir")
+        }
+        guard let found = Setting(rawValue: key) else {
+            let keys = Self.allCases.map(\.rawValue).joined(separator: ", ")
+            throw SettingError("there is no setting \"\(key)\"; choose from \(keys)")
+        }
+        self = found
+    }
+
+    /// The form in which a user's text is stored, so that equal values have equal texts. It is
+    /// empty if the text says `none` or `false`, and that is the default.
+    package func normalized(_ text: String) throws(SettingError) -> String {
+        func refusal(_ wanted: String) -> SettingError {
+            SettingError("\(rawValue) is \(wanted), not \"\(text.prefix(64))\"")
+        }
+        guard !text.allSatisfy(\.isWhitespace), text.utf8.count <= Self.bytesMax else {
+            throw SettingError("\(rawValue) needs a value of 1 to \(Self.bytesMax) bytes")
+        }
+        if ["none", "false"].contains(text), text == definition.fallback { return "" }
+        switch definition.syntax {
+        case .duration:
+            guard let seconds = Self.seconds(text) else {
+                throw refusal("0 or a duration such as 90m, 24h or 7d")
+            }
+            return Self.text(seconds: seconds)
+        case .count:
+            guard let count = Int(text), count > 0 else { throw refusal("a number from 1") }
+            return String(count)
+        case .boolean:
+            guard text == "true" else { throw refusal("true or false") }
+            return text
+        case .address:
+            guard let address = IPAddress(text), !address.isIPv6, AddressPool.isUnicast(address)
+            else { throw refusal("an IPv4 unicast address") }
+            return address.description
+        case .pool:
+            do { return try AddressPool(parsing: text).description } catch {
+                throw SettingError("\(rawValue) \(error)")
+            }
+        case .destination: return text.hasPrefix("/") ? ":local:" + text : text
+        case .list: return text
+        }
+    }
+
+    /// Nil unless the text is 0 or a duration of whole seconds.
+    package static func seconds(_ text: String) -> UInt64? {
+        guard let duration = Duration(parsing: text, allowsDays: true),
+            (0..<86_400 << 20).contains(duration.wholeSeconds),
+            duration == .seconds(duration.wholeSeconds)
+        else { return nil }
+        return UInt64(duration.wholeSeconds)
+    }
+
+    /// In the largest unit that fits, but up to three days in hours.
+    package static func text(seconds: UInt64) -> String {
+        if seconds == 0 { return "0" }
+        if seconds > 3 * 86_400, seconds.isMultiple(of: 86_400) { return "\(seconds / 86_400)d" }
+        if seconds.isMultiple(of: 3_600) { return "\(seconds / 3_600)h" }
+        return seconds.isMultiple(of: 60) ? "\(seconds / 60)m" : "\(seconds)s"
+    }
+}
+
+/// Why a setting is not changed.
+package struct SettingError: Error, CustomStringConvertible {
+    package let description: String
+
+    init(_ description: String) { self.description = description }
+}

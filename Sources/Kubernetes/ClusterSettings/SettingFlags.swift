@@ -1,0 +1,54 @@
+/// What one server remembers of its own flags, to tell a changed flag from a repeated one.
+package struct SettingFlags: Codable, Sendable, Equatable {
+    struct Flag: Codable, Sendable, Equatable {
+        var value: String
+        /// Differs for each value that the flag is given. The store notes it with the write, which
+        /// therefore happens once, whenever the server is killed. Nil asks for no write.
+        var stamp: String?
+    }
+
+    private var format: Int64 = StoredSettings.formatVersion
+    /// By key. One that is left out at a start stays, so that its return is no change.
+    private(set) var flags: [String: Flag] = [:]
+    /// The keys of the flags that the latest start had.
+    private var given: [String] = []
+    /// What the server did before it followed the cluster's settings.
+    package var inherited: SettingValues = [:]
+
+    package init() {}
+
+    /// Those of these flags that are given for the first time, or with another value. A flag that
+    /// belongs with one of them counts too, unless its setting is among the `known` values.
+    package func changes(in given: SettingValues, known: SettingValues) -> SettingValues {
+        let changed = given.settings.filter { flags[$0.rawValue]?.value != given[$0] }
+        return given.filter { setting in
+            changed.contains(setting)
+                || !known.has(setting)
+                    && changed.contains { $0.prerequisite == setting || setting.prerequisite == $0 }
+        }
+    }
+
+    /// Asks for these values to be written.
+    package mutating func request(_ changes: SettingValues, stamp: String) {
+        for setting in changes.settings {
+            flags[setting.rawValue] = Flag(value: changes.text(setting), stamp: stamp)
+        }
+    }
+
+    package mutating func noteStart(with values: SettingValues) {
+        given = values.settings.map(\.rawValue)
+    }
+
+    /// The flags of the latest start that say something else than these values.
+    package func overruled(by values: SettingValues) -> [Setting] {
+        given.compactMap(Setting.init(rawValue:)).filter {
+            flags[$0.rawValue]?.value != values.text($0)
+        }
+    }
+
+    /// For a server that goes on with another store, which may not know what was written.
+    package mutating func withdrawRequests() {
+        flags = flags.mapValues { Flag(value: $0.value, stamp: nil) }
+        inherited = [:]
+    }
+}

@@ -1,0 +1,48 @@
+package import Basics
+
+extension StoredSettings {
+    /// Writes those of a server's flags that are not written yet. At the server's first call, what
+    /// it has inherited stays in force there, and changes no other host. A repeated call does
+    /// nothing.
+    package mutating func take(
+        _ remembered: SettingFlags, of server: String, id: String, at time: WallTime
+    ) {
+        let isNew = servers[server]?.id != id
+        if isNew {
+            servers[server] = Server(id: id)
+            adopt(remembered.inherited, of: server)
+        }
+        var changes: SettingValues = [:]
+        for setting in Setting.allCases {
+            guard let flag = remembered.flags[setting.rawValue], let stamp = flag.stamp,
+                servers[server]?.flags.updateValue(stamp, forKey: setting.rawValue) != stamp
+            else { continue }
+            if !isNew || flag.value != remembered.inherited[setting] {
+                changes[setting] = flag.value
+            }
+        }
+        write(changes, by: "flags of \(server)", at: time)
+    }
+
+    /// The first value that is not a default becomes the cluster's, so it outlives its server.
+    private mutating func adopt(_ inherited: SettingValues, of server: String) {
+        let agentsTrash = values(on: Self.agents).trashSeconds
+        own[server] = nil
+        for setting in inherited.settings where inherited[setting] != values.text(setting) {
+            // All servers have always shared the pool.
+            let isShared = setting == .addressPool
+            if values.has(setting) {
+                if !isShared { own[server, default: [:]][setting] = inherited[setting] }
+                continue
+            }
+            values[setting] = inherited[setting]
+            for other in servers.keys where other != server && !isShared {
+                if own[other]?[setting] == nil { own[other, default: [:]][setting] = "" }
+            }
+        }
+        if values(on: Self.agents).trashSeconds != agentsTrash {
+            let kept = agentsTrash == .max ? "" : Setting.text(seconds: agentsTrash)
+            own[Self.agents] = [.volumeTrashRetention: kept]
+        }
+    }
+}

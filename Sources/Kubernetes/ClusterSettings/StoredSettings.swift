@@ -1,0 +1,155 @@
+package import Basics
+
+/// A cluster's settings with their history. See docs/internals/formats/settings.md.
+package struct StoredSettings: Codable, Sendable, Equatable {
+    package struct Change: Codable, Sendable, Equatable {
+        package let number: Int64
+        /// Seconds since 1970.
+        package let time: Int64
+        package let author: String
+        /// Both name the same settings.
+        package let before: SettingValues
+        package let after: SettingValues
+        /// The servers' own values that it ended.
+        package let own: [String: SettingValues]
+    }
+
+    struct Server: Codable, Sendable, Equatable {
+        /// Tells the host from earlier ones of its name.
+        let id: String
+        /// The stamps of the flags that it has written, by key.
+        var flags: [String: String] = [:]
+    }
+
+    package static let key: Bytes = Bytes("/martlet/settings/cluster".utf8)
+    /// Holds `forHosts`.
+    package static let hostsKey: Bytes = Bytes("/martlet/settings/hosts".utf8)
+    package static let formatVersion: Int64 = 1
+    /// Stands in `own` for all agents. No host can have this name.
+    package static let agents: String = "(agents)"
+    private static let changesMax: Int = 100
+
+    private var format: Int64 = StoredSettings.formatVersion
+    package var values: SettingValues = [:]
+    /// By server, what it uses in the place of `values`.
+    package var own: [String: SettingValues] = [:]
+    var servers: [String: Server] = [:]
+    /// Oldest first.
+    package var history: [Change] = []
+
+    package init() {}
+
+    /// What holds on that server.
+    package func values(on server: String) -> SettingValues {
+        values.overlaid(with: own[server] ?? [:])
+    }
+
+    /// Where that server does not use the cluster's values.
+    package func differences(on server: String) -> SettingValues {
+        let used = values(on: server)
+        return used.filter { used.text($0) != values.text($0) }
+    }
+
+    /// False for a server of release 0.4 or earlier.
+    package func isFollowed(by server: String) -> Bool { servers[server] != nil }
+
+    /// The part that every host may read: nothing about backups.
+    package var forHosts: StoredSettings { keeping { $0.isRetention || $0 == .apiAddress } }
+
+    /// For a copy of the cluster, which must not use the original's addresses or destinations.
+    package var forCopy: StoredSettings {
+        var copy = keeping {
+            !$0.isAddress && $0.definition.syntax != .destination && $0 != .backupRecipient
+        }
+        copy.own = [:]
+        return copy
+    }
+
+    /// Gives every server these values. Throws if one would then lack its prerequisite.
+    package mutating func set(
+        _ changes: SettingValues, by author: String, at time: WallTime
+    ) throws(SettingError) {
+        for (setting, prerequisite) in values.overlaid(with: changes).unmet {
+            let (key, needed) = (setting.rawValue, prerequisite.rawValue)
+            if changes[setting] != nil {
+                throw SettingError("\(key) needs \(needed): set that first")
+            }
+            if changes[prerequisite] != nil {
+                throw SettingError("\(key) needs \(needed): unset \(key) first")
+            }
+        }
+        write(changes, by: author, at: time)
+    }
+
+    /// Takes back one change, by default the latest, as a new change. Throws if one of its
+    /// settings has got another value since.
+    package mutating func undo(
+        _ number: Int64?, by author: String, at time: WallTime
+    ) throws(SettingError) {
+        guard let change = history.last(where: { $0.number == number ?? $0.number }) else {
+            let which = number.map { " \($0)" } ?? ""
+            throw SettingError("the history of the settings has no change\(which)")
+        }
+        for setting in change.after.settings where values.text(setting) != change.after[setting] {
+            throw SettingError(
+                "\(setting.rawValue) has changed again since change \(change.number);"
+                    + " undo the later change first, or set the value")
+        }
+        let author = "\(author), undoing \(change.number)"
+        let earlier = history
+        try set(change.before, by: author, at: time)
+        own.merge(change.own) { $0.overlaid(with: $1) }
+        endUnmetOwnValues(after: change.before)
+        if history == earlier { record(change.after, change.before, [:], by: author, at: time) }
+    }
+
+    mutating func write(_ changes: SettingValues, by author: String, at time: WallTime) {
+        let old = self
+        let changes = changes.filter { setting in
+            values.text(setting) != changes[setting] || own.values.contains { $0[setting] != nil }
+        }
+        guard !changes.isEmpty else { return }
+        var before: SettingValues = [:]
+        for setting in changes.settings {
+            before[setting] = values.text(setting)
+            values[setting] = changes.has(setting) ? changes[setting] : nil
+            for server in old.own.keys { own[server]?[setting] = nil }
+        }
+        endUnmetOwnValues(after: changes)
+        var ended: [String: SettingValues] = [:]
+        for (server, kept) in old.own where kept != own[server] {
+            ended[server] = kept.filter { own[server]?[$0] == nil }
+        }
+        record(before, changes, ended, by: author, at: time)
+    }
+
+    /// A server whose own values no longer fit the cluster's takes the cluster's pair.
+    private mutating func endUnmetOwnValues(after changes: SettingValues) {
+        for server in own.keys {
+            for (setting, prerequisite) in values(on: server).unmet
+            where changes[setting] != nil || changes[prerequisite] != nil {
+                own[server]?[setting] = nil
+                own[server]?[prerequisite] = nil
+            }
+        }
+        own = own.filter { !$0.value.isEmpty }
+    }
+
+    private mutating func record(
+        _ before: SettingValues, _ after: SettingValues, _ ended: [String: SettingValues],
+        by author: String, at time: WallTime
+    ) {
+        let change = Change(
+            number: (history.last?.number ?? 0).saturatingAdd(1), time: time.seconds,
+            author: author, before: before, after: after, own: ended)
+        history = history.suffix(Self.changesMax - 1) + [change]
+    }
+
+    private func keeping(_ isKept: (Setting) -> Bool) -> StoredSettings {
+        var part = self
+        part.values = values.filter(isKept)
+        part.own = own.mapValues { $0.filter(isKept) }.filter { !$0.value.isEmpty }
+        part.history = []
+        return part
+    }
+}

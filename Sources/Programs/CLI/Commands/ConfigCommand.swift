@@ -1,0 +1,169 @@
+import ArgumentParser
+import Basics
+import ClusterSettings
+import Configuring
+import Glibc
+import Host
+import Recovery
+import Settings
+import Supervisor
+
+/// `martlet config`
+struct ConfigCommand: ParsableCommand {
+    static let configuration: CommandConfiguration = CommandConfiguration(
+        commandName: "config", abstract: "Show and change the cluster's settings.",
+        discussion: """
+            Backups, addresses and retention are set for the whole cluster, and change without a \
+            restart. Each key is the name of a flag. Run this on a server, as the owner of its \
+            data directory.
+            """, subcommands: [Get.self, SetValue.self, Unset.self, History.self, Undo.self])
+
+    struct Place: ParsableArguments {
+        @OptionGroup var cluster: ClusterNameFlag
+        @OptionGroup var place: AnyDirectoryFlags
+
+        func directory() throws -> DataDirectory {
+            try cluster.directory(dataDir: place.dataDir) ?? place.directory
+        }
+
+        /// Commits an edit, which is told its author, and prints what it has changed.
+        func change(_ edit: (inout StoredSettings, String) throws -> Void) async throws {
+            try await reportingErrors {
+                let cluster = try SettingsAdministration(try directory())
+                let hosts = try await cluster.hosts()
+                let user = Kubeconfig.variable("SUDO_USER") ?? Kubeconfig.variable("USER")
+                let author = "\(user?.prefix(64) ?? "uid \(getuid())") on \(hostName())"
+                let (old, new) = try await cluster.change { try edit(&$0, author) }
+                if new.history != old.history, let change = new.history.last {
+                    for setting in change.after.settings {
+                        let value = ChangeText.printable(setting.shown(in: change.after))
+                        say("\(setting.rawValue) is now \(value) (change \(change.number))")
+                    }
+                } else {
+                    say("unchanged")
+                }
+                note(new.exceptions(among: hosts))
+            }
+        }
+    }
+
+    struct Get: AsyncParsableCommand {
+        static let configuration: CommandConfiguration = CommandConfiguration(
+            abstract: "List the settings, or print one value.")
+
+        @Argument(help: "A setting, such as backup-every.") var key: String?
+        @Flag(help: "Show the credentials in a remote.") var showSecrets: Bool = false
+        @OptionGroup var place: Place
+
+        func run() async throws {
+            try await reportingErrors {
+                let chosen = try key.map { try Setting(key: $0) }
+                let directory = try place.directory()
+                let cluster = try SettingsAdministration(directory)
+                let stored = try await cluster.read()
+                var notes = stored.exceptions(among: try await cluster.hosts())
+                if chosen?.isForBackups != false, try !directory.hasBackupSchedule(),
+                    !stored.values.settings.contains(where: \.isForBackups)
+                {
+                    notes.append("this cluster takes no scheduled backups")
+                }
+                if let chosen, stored.values.has(chosen) {
+                    say(text(of: chosen, in: stored.values))
+                } else if let chosen {
+                    note(["\(chosen.rawValue) is unset; its default: \(chosen.definition.fallback)"]
+                    )
+                } else {
+                    let rows = Setting.allCases.map {
+                        [$0.rawValue, text(of: $0, in: stored.values), $0.definition.fallback]
+                    }
+                    say(table([["KEY", "VALUE", "DEFAULT"]] + rows))
+                }
+                note(notes)
+            }
+        }
+
+        private func text(of setting: Setting, in values: SettingValues) -> String {
+            let isWhole = showSecrets && setting.definition.syntax == .destination
+            return ChangeText.printable(
+                (isWhole ? values[setting] : nil) ?? setting.shown(in: values))
+        }
+    }
+
+    struct SetValue: AsyncParsableCommand {
+        static let configuration: CommandConfiguration = CommandConfiguration(
+            commandName: "set", abstract: "Give a setting a value on all servers.")
+
+        @Argument(help: "A setting, such as backup-every.") var key: String
+        @Argument(help: "As for its flag, or true or false. backup-recipient takes several.")
+        var value: [String]
+        @OptionGroup var place: Place
+
+        func run() async throws {
+            try await place.change { stored, author in
+                let setting = try Setting(key: key)
+                guard value.count == 1 || setting.definition.syntax == .list else {
+                    throw CommandError("\(key) takes one value, not \(value.count)")
+                }
+                let text = try setting.normalized(value.joined(separator: "\n"))
+                try stored.set([setting: text], by: author, at: .now())
+            }
+        }
+    }
+
+    struct Unset: AsyncParsableCommand {
+        static let configuration: CommandConfiguration = CommandConfiguration(
+            abstract: "Give a setting its default on all servers.")
+
+        @Argument(help: "A setting, such as backup-every.") var key: String
+        @OptionGroup var place: Place
+
+        func run() async throws {
+            try await place.change { try $0.set([try Setting(key: key): ""], by: $1, at: .now()) }
+        }
+    }
+
+    struct History: AsyncParsableCommand {
+        static let configuration: CommandConfiguration = CommandConfiguration(
+            abstract: "List the last 100 changes of the settings.")
+
+        @Argument(help: "Only those of this setting.") var key: String?
+        @OptionGroup var place: Place
+
+        func run() async throws {
+            try await reportingErrors {
+                let chosen = try key.map { try Setting(key: $0) }
+                let stored = try await SettingsAdministration(try place.directory()).read()
+                var rows = [["CHANGE", "TIME", "BY", "KEY", "FROM", "TO"]]
+                for change in stored.history {
+                    for setting in change.after.settings where setting == chosen ?? setting {
+                        let row = [
+                            String(change.number), WallTime(seconds: change.time).rfc3339,
+                            change.author, setting.rawValue, setting.shown(in: change.before),
+                            setting.shown(in: change.after),
+                        ]
+                        rows.append(row.map(ChangeText.printable))
+                    }
+                }
+                print(table(rows))
+            }
+        }
+    }
+
+    struct Undo: AsyncParsableCommand {
+        static let configuration: CommandConfiguration = CommandConfiguration(
+            abstract: "Take back a change of the settings.")
+
+        @Argument(help: "A number from `martlet config history`. By default the latest change.")
+        var change: Int64?
+        @OptionGroup var place: Place
+
+        func run() async throws {
+            try await place.change { try $0.undo(change, by: $1, at: .now()) }
+        }
+    }
+}
+
+/// On standard error, so that a script reads only the value.
+private func note(_ lines: [String]) {
+    for line in lines { say("note: " + ChangeText.printable(line), to: 2) }
+}

@@ -1,0 +1,57 @@
+import Basics
+import ClusterSettings
+import Host
+import Joining
+package import Logging
+package import Settings
+package import Store
+
+/// A node agent's side of the cluster's settings.
+package struct AgentSettings: Sendable {
+    private let directory: DataDirectory
+    private let host: HostSettings?
+    /// The agent's own flags, which win on its node.
+    private let own: SettingValues
+
+    /// Beside a server, a supervised agent's flags are that server's, and so not its own.
+    package init(
+        _ directory: DataDirectory, _ host: HostSettings?, flags: KubernetesOptions,
+        isSupervised: Bool
+    ) {
+        (self.directory, self.host) = (directory, host)
+        own = host?.identity.role == .agent || !isSupervised ? flags.retention : [:]
+    }
+
+    /// While the cluster's setting is not known, nothing leaves the trash for its age.
+    package var initialTrashSeconds: UInt64 { own.isEmpty ? .max : own.trashSeconds }
+
+    /// Follows the store until the task is cancelled.
+    package func follow(_ store: any Store, log: Logger, setTrashSeconds: (UInt64) -> Void) async {
+        await store.follow(StoredSettings.hostsKey) { records in
+            guard let record = records.first else { return }
+            do {
+                let stored = try SettingsStore.decode(record)
+                if own.isEmpty { setTrashSeconds(try values(in: stored).trashSeconds) }
+                try await onThread { try remember(IPAddress(stored.values.text(.apiAddress))) }
+            } catch {
+                log.warning("settings: \(error)")
+            }
+        }
+    }
+
+    private func values(in stored: StoredSettings) throws -> SettingValues {
+        if host?.identity.role == .agent { return stored.values(on: StoredSettings.agents) }
+        // The server may not have written its flags yet.
+        var stored = stored
+        return stored.take(try SettingFlags.read(directory) ?? SettingFlags(), of: host)
+    }
+
+    /// The network process keeps Services from taking this address.
+    private func remember(_ apiAddress: IPAddress?) throws {
+        guard var host = try HostSettings.read(directory), host.identity.role == .agent,
+            host.apiAddress != apiAddress
+        else { return }
+        host.apiAddress = apiAddress
+        try host.write(to: directory)
+    }
+}

@@ -1,0 +1,62 @@
+import Basics
+import Joining
+import Settings
+package import Store
+package import Views
+
+/// The release of Martlet that each host runs.
+package enum HostReleases {
+    /// What an agent adds to its Node.
+    package static let annotations: [String: String] = [annotation: MartletVersion.own]
+
+    private static let annotation: String = "martlet.io/release"
+    private static let witnessPrefix: Bytes = Bytes("/martlet/witnesses/".utf8)
+    private static let unreported: String = "0.4 or earlier"
+
+    /// Stores the release of a witness, which has no Node. Runs until the task is cancelled.
+    package static func report(witness name: String, in store: any Store) async {
+        let (key, release) = (witnessPrefix + name.utf8, Bytes(MartletVersion.own.utf8))
+        await store.follow(key) { records in
+            guard let own = records.first, own.key == key, own.value != release else { return }
+            let request = CommitRequest(
+                guards: [.modRevision(key: key, equals: own.modRevision)],
+                mutations: [.put(key: key, value: release, lease: 0)])
+            while !Task.isCancelled, (try? await store.commit(request)) == nil {
+                try? await Task.sleep(for: .seconds(5))
+            }
+        }
+    }
+
+    /// The releases of the witnesses, by name.
+    static func ofWitnesses(in store: any Store) async throws -> [String: String] {
+        var releases: [String: String] = [:]
+        for record in try await store.records(under: witnessPrefix) {
+            let name = String(decoding: record.key.dropFirst(witnessPrefix.count), as: UTF8.self)
+            releases[name] = record.value.isEmpty ? unreported : record.value.readable
+        }
+        return releases
+    }
+
+    /// Each release with the first of its hosts, such as `0.5.0 on s1, s2; 0.6.0 on s3`.
+    package static func summary(_ nodes: [CoreV1.Node], witnesses: [String: String]) -> String {
+        var hosts: [String: [String]] = [:]
+        for (name, release) in witnesses { hosts[release, default: []].append(name) }
+        for node in nodes { hosts[release(of: node), default: []].append(node.metadata.name) }
+        guard !hosts.isEmpty else { return "no node reports one" }
+        return hosts.sorted { $0.key < $1.key }.map { release, names in
+            let more = names.count > 10 ? " and \(names.count - 10) more" : ""
+            return "\(release) on \(names.sorted().prefix(10).joined(separator: ", "))\(more)"
+        }.joined(separator: "; ")
+    }
+
+    /// For a node that is not one of Martlet's, what runs it instead.
+    package static func release(of node: CoreV1.Node) -> String {
+        let info = node.status.nodeInfo
+        if info.containerRuntimeVersion.hasPrefix("simulated:") { return "simulated" }
+        if info.kubeletVersion.isEmpty { return "unknown" }
+        guard info.kubeletVersion.hasSuffix("+martlet") else {
+            return "kubelet \(info.kubeletVersion.prefix(32))"
+        }
+        return node.metadata.annotations[annotation].map { String($0.prefix(32)) } ?? unreported
+    }
+}

@@ -1,0 +1,149 @@
+import AddressRecords
+package import Basics
+import ClusterSettings
+import Documents
+import Host
+import Joining
+import Kinds
+package import Logging
+import Objects
+package import Pipeline
+import Recovery
+package import Settings
+package import Store
+package import Supervisor
+
+/// A server's side of the cluster's settings: writes its changed flags, follows the store, and
+/// keeps the last-known copy in the data directory.
+package final class ServerSettings: Sendable {
+    private let directory: DataDirectory
+    private let host: HostSettings?
+    private let flags: SettingFlags
+    private let initialBackups: BackupSettings
+    private let settings: SettingsStore
+    private let log: Logger
+    private let link: SupervisorLink?
+    /// Nil until the store's record has been read.
+    private let current: Locked<SettingValues?> = Locked(nil)
+
+    /// Without a supervisor at `link`, the process notes its own flags.
+    package init(
+        _ directory: DataDirectory, store: any Store, _ kubernetes: KubernetesOptions, log: Logger,
+        link: SupervisorLink?
+    ) async throws {
+        (self.directory, self.log, self.link) = (directory, log, link)
+        flags = try await onThread {
+            if link != nil, let saved = try SettingFlags.read(directory) { return saved }
+            let options = HostOptions(kubernetes)
+            let start = try SettingsAtStart(directory, options)
+            if try !options.settings().isEmpty { try start.save() }
+            return start.flags
+        }
+        host = try HostSettings.read(directory)
+        initialBackups = try BackupSettings.read(directory)
+        settings = SettingsStore(store)
+    }
+
+    package var backups: BackupSettings {
+        var backups = initialBackups
+        if let values = current.withLock({ $0 }) { backups.values = values }
+        return backups
+    }
+
+    package var apiAddress: IPAddress? {
+        guard host != nil, let values = current.withLock({ $0 }) else { return host?.apiAddress }
+        return IPAddress(values.text(.apiAddress))
+    }
+
+    /// Without end while the setting is not known.
+    package var historySeconds: UInt64 { current.withLock { $0 }?.historySeconds ?? .max }
+
+    /// Makes one attempt to get in step with the store, because a full disk must not hold up the
+    /// start. Names each flag of this start that the cluster's setting overrules.
+    package func begin(_ pipeline: WritePipeline) async {
+        _ = await synchronize(pipeline)
+        guard let values = current.withLock({ $0 }) else { return }
+        for setting in flags.overruled(by: values) {
+            let text =
+                "the cluster's \(setting.rawValue) is \(setting.shown(in: values)):"
+                + " --\(setting.rawValue) counts only when it changes; see `martlet config`"
+            log.info(text)
+            link?.send(.notice("note: " + text))
+        }
+    }
+
+    /// Follows the store until the task is cancelled, and calls `onChange` after each change.
+    package func run(_ pipeline: WritePipeline, onChange: () -> Void) async {
+        await settings.store.follow(StoredSettings.key) { _ in
+            var attempts = 0
+            repeat {
+                let failure = await synchronize(pipeline)
+                onChange()
+                guard let failure else { return }
+                // One failure is usual, at an election or while another server writes the copy.
+                if attempts % 300 == 1 { log.warning("settings: \(failure)") }
+                attempts += 1
+            } while (try? await Task.sleep(for: .seconds(1))) != nil
+        }
+    }
+
+    /// Returns what has failed. The flags hold on this server even while they cannot be written.
+    private func synchronize(_ pipeline: WritePipeline) async -> String? {
+        do {
+            try await settings.update(
+                apiPort: host?.apiPort, writePool: { try await Self.write($0, through: pipeline) },
+                { stored in
+                    let values = stored.take(flags, of: host)
+                    current.withLock { $0 = values }
+                })
+            try await onThread { try self.saveCopy() }
+            return nil
+        } catch {
+            return CommandError(wrapping: error).message
+        }
+    }
+
+    private func saveCopy() throws {
+        if try BackupSettings.read(directory) != backups {
+            // The servers of `martlet up` share the file.
+            let lock = try DirectoryLock(
+                path: directory.path + "/settings.lock", holder: "martlet server")
+            defer { lock.release() }
+            try backups.write(to: directory)
+        }
+        guard let old = try HostSettings.read(directory), old.apiAddress != apiAddress else {
+            return
+        }
+        var new = old
+        new.apiAddress = apiAddress
+        try new.write(to: directory)
+        do {
+            try ClusterPKI(directory, now: .now())
+                .issueAll(for: try directory.readLayout(), now: .now())
+        } catch {
+            // So that the next attempt issues the certificate and the kubeconfig again.
+            try old.write(to: directory)
+            throw error
+        }
+    }
+
+    /// No flag removes the pool.
+    private static func write(_ pool: AddressPool?, through pipeline: WritePipeline) async throws {
+        guard let pool else { return }
+        let options = WriteOptions.server("martlet-join", fieldManager: "martlet-join")
+        do {
+            _ = try await pipeline.create(
+                .configMap, pool.configMap, namespace: AddressPool.namespace, options)
+        } catch {
+            guard error.code == 409 else { throw error }
+            _ = try await pipeline.update(
+                .configMap, namespace: AddressPool.namespace, name: AddressPool.name,
+                subresource: .none, options
+            ) { (object: Object) throws(APIError) -> JSON in
+                var json = object.json
+                json["data"] = pool.configMap["data"]
+                return json
+            }
+        }
+    }
+}

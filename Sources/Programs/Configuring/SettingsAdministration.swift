@@ -1,0 +1,134 @@
+import AddressRecords
+import Basics
+package import ClusterSettings
+import Documents
+import HTTP
+import Host
+import Joining
+import Kinds
+import NIOCore
+import NIOPosix
+import Objects
+import Recovery
+import RemoteStore
+package import Settings
+import Store
+import Views
+
+/// Reads and changes the settings with the store's keys in a server's data directory.
+///
+/// Whoever sets a backup's destination and recipient gets all keys of the cluster. So no route of
+/// the API leads here, and this needs keys that give as much already.
+package final class SettingsAdministration: Sendable {
+    private let settings: SettingsStore
+    private let directory: DataDirectory
+    private let layout: ClusterLayout
+    private let host: HostSettings?
+    private let channel: GRPCChannel
+
+    package init(_ directory: DataDirectory) throws {
+        let (layout, host) = (try directory.readLayout(), try HostSettings.read(directory))
+        guard host == nil || host?.ownServer != nil else {
+            throw CommandError(
+                "\(directory.path) belongs to an agent or a witness; run this on a server")
+        }
+        guard !layout.isStoreOnly else {
+            throw CommandError(
+                "\(directory.path) holds a store without Kubernetes, whose settings are its flags")
+        }
+        (self.directory, self.layout, self.host) = (directory, layout, host)
+        let place = layout.externalStore ?? ExternalStore(endpoints: layout.storeEndpoints)
+        channel = GRPCChannel(
+            endpoints: try place.addresses(),
+            tls: try OwnerCertificate.tls(directory) ?? place.tls(),
+            group: MultiThreadedEventLoopGroup.singleton)
+        settings = SettingsStore(
+            RemoteStore(channel: channel, timeoutMilliseconds: 10_000, patienceMilliseconds: 3_000))
+    }
+
+    deinit { channel.close() }
+
+    /// Throws if the store does not answer, or its record is damaged or newer.
+    package func read() async throws -> StoredSettings { try await settings.read() }
+
+    /// The release of each witness, by name.
+    package func witnessReleases() async throws -> [String: String] {
+        try await HostReleases.ofWitnesses(in: settings.store)
+    }
+
+    /// The names of the cluster's servers, and `StoredSettings.agents` if it has other nodes.
+    package func hosts() async throws -> [String] {
+        guard host != nil else { return [StoredSettings.localServer] }
+        let servers = try await ServerList(settings.store).all().map(\.name)
+        let nodes = try await settings.store.range(
+            RangeRequest(ResourceKind.node.prefix(), limit: 1))
+        return servers + (nodes.count > servers.count ? [StoredSettings.agents] : [])
+    }
+
+    /// Commits an edit if the values that it brings into force pass the checks of their flags.
+    package func change(
+        _ edit: (inout StoredSettings) throws -> Void
+    ) async throws -> (old: StoredSettings, new: StoredSettings) {
+        try await settings.update(apiPort: host?.apiPort, writePool: write) { stored in
+            let old = stored
+            try edit(&stored)
+            guard stored.history != old.history, let new = stored.history.last?.after else {
+                return
+            }
+            do { try await check(new.filter(new.has)) } catch let error as CommandError {
+                throw CommandError(String(error.message.trimmingPrefix("--")))
+            }
+        }
+    }
+
+    private func check(_ new: SettingValues) async throws {
+        for setting in new.settings {
+            _ = try setting.normalized(new.text(setting))
+            if setting.isAddress, host == nil {
+                throw CommandError("\(setting.rawValue) is for a cluster made with --cluster-init")
+            }
+            if setting.isForBackups || setting == .historyRetention, layout.externalStore != nil {
+                throw CommandError("\(setting.rawValue) does not apply to an external etcd")
+            }
+        }
+        try await onThread { try BackupSettings.checkRemote(new) }
+        guard new.settings.contains(where: \.isAddress) else { return }
+        var options = HostOptions(role: .server)
+        options.addressPool = try new[.addressPool].map { try AddressPool(parsing: $0) }
+        if let address = IPAddress(new.text(.apiAddress)) {
+            guard try await settings.store.record(AddressLease.Scope.pool.key(of: address)) == nil
+            else { throw CommandError("api-address \(address) is in use: a Service has it") }
+            options.apiAddress = address
+        }
+        let nodes = try await nodesByAddress()
+        try await onThread { [directory, options] in
+            let setup = try HostSetup(directory, options)
+            try setup.checkMovingAddresses(nodes: nodes)
+            try setup.checkChangedAPIAddress()
+        }
+    }
+
+    private func nodesByAddress() async throws -> [IPAddress: String] {
+        var names: [IPAddress: String] = [:]
+        for record in try await settings.store.records(under: ResourceKind.node.prefix().start) {
+            let node = CoreV1.Node(try Object.decode(record, as: .node))
+            for address in node.status.addresses.compactMap({ IPAddress($0.address) }) {
+                names[address] = node.metadata.name
+            }
+        }
+        return names
+    }
+
+    @Sendable private func write(_ pool: AddressPool?) async throws {
+        let client = try await AdminClient(directory, user: "kubernetes-admin")
+        defer { client.connection.close() }
+        let path = "/api/v1/namespaces/\(AddressPool.namespace)/configmaps/\(AddressPool.name)"
+        if let pool {
+            _ = try await client.call(
+                "PATCH", path + "?fieldManager=martlet-config&force=true",
+                type: "application/apply-patch+yaml", body: pool.configMap)
+        } else {
+            _ = try await client.call("DELETE", path)
+        }
+    }
+}

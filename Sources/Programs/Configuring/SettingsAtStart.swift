@@ -1,0 +1,108 @@
+import AddressRecords
+import Basics
+package import ClusterSettings
+import Recovery
+package import Settings
+import Supervisor
+
+/// Works out, before the store runs, which of a start's flags will write their settings.
+package struct SettingsAtStart {
+    private let directory: DataDirectory
+    private let options: HostOptions
+    private(set) var flags: SettingFlags
+    private let changes: SettingValues
+    private let backups: BackupSettings
+    /// Whether the server is about to join a cluster that has its own settings.
+    private let isJoining: Bool
+
+    /// Checks the flags and writes nothing. Call it before a new directory is laid out, and after
+    /// a restore has put its files there.
+    package init(
+        _ directory: DataDirectory, _ options: HostOptions, isRestored: Bool = false
+    ) throws {
+        (self.directory, self.options) = (directory, options)
+        let host = try HostSettings.read(directory)
+        let given = try options.settings()
+        var known = try BackupSettings.read(directory).values
+        known[.apiAddress] = host?.apiAddress?.description
+        let saved = try SettingFlags.read(directory)
+        let hasServed = directory.hasLayout && (host == nil || host?.ownServer != nil)
+        isJoining = options.server != nil && (host == nil || options.rejoins)
+        flags = saved ?? SettingFlags()
+        if isRestored || isJoining { flags.withdrawRequests() }
+        if isRestored {
+            flags.inherited = known.filter { given[$0] == nil }
+        } else if saved == nil, hasServed {
+            // An earlier release kept no value for these flags, so they count as repeated.
+            let former = known.overlaid(with: given.filter { $0.isRetention || $0 == .addressPool })
+            for setting in Setting.allCases { flags.inherited[setting] = former.text(setting) }
+        }
+        let changes = isRestored ? given : flags.changes(in: given, known: known)
+        self.changes = changes
+        flags.request(changes, stamp: SettingFlags.newStamp())
+        flags.noteStart(with: given)
+        backups = try BackupSettings.resolve(options.backups, in: directory) { changes[$0] != nil }
+    }
+
+    /// The options without the addresses that they only repeat.
+    package var optionsWithoutRepeats: HostOptions {
+        var options = options
+        let declinesAddress = isJoining && options.apiAddress == .some(nil)
+        if changes[.apiAddress] == nil, !declinesAddress { options.apiAddress = .none }
+        if changes[.addressPool] == nil { options.addressPool = nil }
+        return options
+    }
+
+    /// Leaves the changes for the server process to write, once `host.json` is in place.
+    package func save() throws {
+        var flags = flags
+        guard let host = try HostSettings.read(directory) else { return try save(flags) }
+        guard host.identity.role == .server else { return }
+        if host.isWitness {
+            flags.withdrawRequests()
+            for setting in try options.settings().settings {
+                say("note: --\(setting.rawValue) has no effect on a witness")
+            }
+        } else if isJoining, options.apiAddress == .some(nil) {
+            // A server that joins without the address does not take it from the others.
+            flags.inherited[.apiAddress] = ""
+        } else if isJoining, changes[.apiAddress] == nil {
+            // Servers of release 0.4 have not stored it.
+            flags.inherited[.apiAddress] = host.apiAddress?.description
+        }
+        try save(flags)
+    }
+
+    private func save(_ flags: SettingFlags) throws {
+        try flags.write(to: directory)
+        try backups.write(to: directory)
+    }
+}
+
+extension HostOptions {
+    /// For `martlet up`, and for a server process that is started by hand.
+    package init(
+        _ kubernetes: KubernetesOptions, backups: BackupSettings.Request = BackupSettings.Request()
+    ) {
+        self.init(role: .server)
+        (self.kubernetes, self.backups) = (kubernetes, backups)
+    }
+
+    /// The settings that these flags name.
+    package func settings() throws -> SettingValues {
+        var values = try backups.values().overlaid(with: kubernetes.retention)
+        values[.apiAddress] = apiAddress.map { $0?.description ?? "" }
+        values[.addressPool] = addressPool?.description
+        return values
+    }
+}
+
+extension KubernetesOptions {
+    /// The settings that the retention flags name.
+    package var retention: SettingValues {
+        [
+            .historyRetention: historyRetentionSeconds.map(Setting.text(seconds:)),
+            .volumeTrashRetention: volumeTrashSeconds.map(Setting.text(seconds:)),
+        ]
+    }
+}

@@ -1,0 +1,166 @@
+"""The cluster's settings: `martlet config`, flags, restores, and servers that differ."""
+
+import json
+import pathlib
+import re
+import shlex
+import unittest
+
+from cluster import MARTLET, ROOT, Cluster, run, wait_for
+from hosts import Lan
+
+PROCESS = "--runtime", "process"
+API, OTHER_API = "192.0.2.100", "192.0.2.101"
+RECORD = "/martlet/settings/cluster"
+
+
+class OneMachine(unittest.TestCase):
+    def start(self, *flags):
+        self.cluster = Cluster(replicas=1, nodes=0, flags=flags)
+        self.addCleanup(self.cluster.close)
+        self.cluster.up()
+
+    def restart(self, *flags):
+        self.cluster.stop()
+        self.cluster.flags = list(flags)
+        return self.cluster.up()
+
+    def martlet(self, *arguments, **options):
+        return run([MARTLET, *arguments, "--data-dir", self.cluster.directory], **options)
+
+    def value(self, key):
+        return self.martlet("config", "get", key).out.strip()
+
+    def test_flags_count_when_they_change_and_with_a_restore(self):
+        self.start("--history-retention=7d", "--backup-keep=3")
+        self.assertEqual(self.value("backup-keep"), "3")
+        self.martlet("config", "set", "backup-keep", "5")
+        self.assertIn("the cluster's backup-keep is 5", self.restart("--backup-keep=3"))
+        self.assertEqual((self.value("backup-keep"), self.value("history-retention")), ("5", "7d"))
+        self.restart("--backup-keep=4")
+        self.assertEqual(self.value("backup-keep"), "4")
+        self.martlet("config", "undo")
+        self.assertRegex(self.martlet("config", "history", "backup-keep").out,
+                         r"flags of local +backup-keep +5 +4\n.*undoing 3 +backup-keep +4 +5\n")
+        backup = self.cluster.scratch + "/saved.backup"
+        self.martlet("backup", "save", backup)
+        self.cluster.stop()
+        self.start("--restore", backup, "--backup-keep=4")
+        self.assertEqual((self.value("backup-keep"), self.value("history-retention")), ("4", "7d"))
+
+    def test_forgetting_a_flag_unsets_its_setting(self):
+        self.start("--history-retention=7d")
+        self.cluster.stop()
+        self.addCleanup(self.martlet, "stop")
+        self.martlet("start", "--forget", "history-retention")
+        self.assertEqual(self.value("history-retention"), "")
+
+    def test_changes_need_no_restart_and_bad_ones_change_nothing(self):
+        self.start()
+        for command, reason in [
+                ("set colour red", "no setting"), ("set backup-every soon", "or a duration"),
+                ("set backup-keep 1 2", "one value"), ("set backup-dir /x", "--backup-dir"),
+                ("set backup-remote /x", "needs backup-recipient"), ("undo", "no change"),
+                ("set backup-recipient AGE-SECRET-KEY-1", "not the secret"),
+                (f"set api-address {API}", "--cluster-init")]:
+            refusal = self.martlet("config", *command.split(), check=False)
+            self.assertEqual(refusal.code, 1, refusal)
+            self.assertIn(reason, refusal.err)
+        self.assertEqual(len(self.martlet("config", "history").out.splitlines()), 1)
+
+        guide = pathlib.Path(ROOT, "docs/guides/settings.md").read_text()
+        for line in re.findall(r"^martlet (.*)", guide, re.MULTILINE):
+            self.martlet(*shlex.split(line, comments=True))
+        self.assertEqual(self.value("backup-every"), "1h")
+        folder = pathlib.Path(self.cluster.directory)
+        recipient = run(["age-keygen"]).err.split()[-1]
+        self.martlet("config", "set", "backup-recipient", recipient)
+        self.martlet("config", "set", "backup-remote", f":local,password=hunter2:{folder}/remote")
+        self.martlet("config", "set", "history-retention", "1s")
+        wait_for("an upload", lambda: list(folder.glob("remote/*.age")))
+        for command in "get", "history":
+            self.assertNotIn("hunter2", self.martlet("config", command).out)
+        wait_for("compaction", lambda: "compacted" in self.cluster.etcdctl(
+            "get", "absent", "--rev=2", check=False).err)
+
+
+def config(machine, *arguments, **options):
+    return machine.run("martlet", "config", *arguments, **options)
+
+
+def status(machine):
+    report = json.loads(machine.run("martlet", "status", "-o", "json", check=False).out)
+    return {check["name"]: check for check in report["checks"]}
+
+
+class SeveralHosts(unittest.TestCase):
+    def setUp(self):
+        self.lan = Lan()
+        self.addCleanup(self.lan.close)
+
+    def test_remote_backups_outlive_their_server_and_differences_are_reported(self):
+        first, second, witness = map(self.lan.add, ["s1", "s2", "w"])
+        remote = self.lan.folder / "remote"
+        first.start("server", "--cluster-init", *PROCESS, "--backup-every=2s",
+                    f"--backup-remote={remote}",
+                    "--backup-recipient", run(["age-keygen"]).err.split()[-1]).ready()
+        second.join("server", first, *PROCESS).ready()
+        witness.join("server", first, "--witness").ready()
+        wait_for("three voters", lambda: len(first.voters()) == 3)
+        release = run([MARTLET, "--version"]).out.split()[1]
+        wait_for("the releases", lambda: f"'{release} on s1, s2, w'" in str(status(first)))
+        wait_for("an upload of s2", lambda: list(remote.glob("*s2-*.age")))
+
+        # As release 0.4 leaves a server that has joined without backup flags.
+        second.stop()
+        store = "--data-dir", "/var/lib/martlet"
+        record = json.loads(wait_for("the record", lambda: first.run(
+            "martlet", "store", "get", RECORD, *store)).out.splitlines()[1])
+        del record["servers"]["s2"]
+        first.run("martlet", "store", "put", RECORD, json.dumps(record), *store)
+        self.assertIn("s2 keeps its own settings until it is upgraded", config(first, "get").err)
+        for name in "settings.json", "backup.json":
+            (second.data / name).unlink()
+        second.start().ready()
+        row = wait_for("the settings", lambda: status(first).get("settings"))
+        self.assertTrue(row["healthy"])
+        self.assertIn("s2 differs: backup-every unset (the cluster's is 2s)", row["detail"])
+
+        wait_for("the removal", lambda: second.run("martlet", "node", "remove", "s1"))
+        first.stop()
+        wait_for("a failure", lambda: "no server makes remote backups" in str(status(second)))
+        earlier = set(remote.glob("*.age"))
+        config(second, "set", "backup-remote", str(remote))
+        config(second, "set", "backup-every", "2s")
+        wait_for("a new upload", lambda: set(remote.glob("*s2-*.age")) - earlier)
+        self.assertEqual(status(second)["settings"]["detail"], "the same on all servers")
+
+    def test_addresses_and_the_trash_follow_the_settings(self):
+        server, agent = self.lan.add("s1"), self.lan.add("a1")
+        server.start("server", "--cluster-init", *PROCESS, "--api-address", API,
+                     "--address-pool=192.0.2.112/30").ready()
+        agent.join("agent", server, *PROCESS).ready()
+        self.assertIn("run this on a server", config(agent, "get", check=False).err)
+        for key in "api-address", "address-pool":
+            self.assertIn("of node a1", config(server, "set", key, agent.address, check=False).err)
+
+        config(server, "set", "api-address", OTHER_API)
+        config(server, "set", "address-pool", "192.0.2.120/30")
+        config(server, "unset", "address-pool")
+        self.assertEqual(config(server, "get", "address-pool").out, "")
+        config(server, "undo")
+        wait_for("the kubeconfig", lambda: OTHER_API in (server.data / "kubeconfig").read_text())
+        wait_for("the new address", server.nodes)
+        self.assertNotIn(f" {API}/", server.run("ip", "-oneline", "address").out)
+        wait_for("the agent's copy", lambda: OTHER_API in (agent.data / "host.json").read_text())
+
+        trashed = agent.data / "node/storage/.trash" / str(int(agent.data.stat().st_mtime) - 7200)
+        (trashed / "pvc-old").mkdir(parents=True)
+        config(server, "set", "volume-trash-retention", "1s")
+        wait_for("an empty trash", lambda: not (trashed / "pvc-old").exists())
+
+        server.stop()
+        self.assertIn(f"the cluster's api-address is {OTHER_API}", server.start().ready().output)
+        pool = wait_for("the pool", lambda: server.get(
+            "-n", "kube-system", "configmap", "martlet-address-pool"))
+        self.assertEqual(pool["data"], {"ranges": "192.0.2.120/30"})
