@@ -4,7 +4,7 @@ import Testing
 
 @Suite struct BackupNameTests {
     private func name(_ seconds: Int64, _ series: String = "s1-0a") -> BackupName {
-        BackupName(time: WallTime(seconds: 1_700_000_000 + seconds), series: series)
+        BackupName(time: WallTime(seconds: 1_700_000_000 + seconds), series: series, revision: nil)
     }
 
     @Test func namesAreReadBack() {
@@ -13,6 +13,16 @@ import Testing
         #expect(BackupName(name(0).text + ".age") == name(0))
         for other in ["", ".backup", "my-own-file-with-a-long-name.backup", name(0).text + ".new"] {
             #expect(BackupName(other) == nil)
+        }
+    }
+
+    @Test(arguments: ["s1", "a.r1", "a.r1-volumes"], ["", "-volumes", "-manual"])
+    func aNameTellsItsRevision(server: String, mark: String) {
+        for revision: Int64? in [nil, 7, .max] {
+            let made = BackupName(
+                time: name(0).time, series: "\(server)-0a\(mark)", revision: revision)
+            #expect(BackupName(made.text) == made)
+            #expect(BackupCandidate(named: made.text)?.server == server)
         }
     }
 

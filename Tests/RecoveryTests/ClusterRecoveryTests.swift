@@ -126,6 +126,20 @@ struct ClusterRecoveryTests {
         #expect(try recovery.run().revision == revision)
     }
 
+    @Test func aWitnessBecomesAServer() throws {
+        try layOut(replicas: 1, surviving: [1])
+        try makeJoined(.server)
+        var host = try #require(try HostSettings.read(directory))
+        host.identity.isWitness = true
+        try host.write(to: directory)
+        try RememberedFlags(arguments: ["--witness", "--archive"], workingDirectory: "/")
+            .write(to: directory)
+        _ = try ClusterRecovery(dataDir: directory.path).run()
+        host = try #require(try HostSettings.read(directory))
+        #expect(host.ownServer != nil && host.identity.podCIDR == IPNetwork("10.244.1.0/24"))
+        #expect(try RememberedFlags(directory).flags == ["--archive"])
+    }
+
     @Test func anAgentHasNothingToRecover() throws {
         try layOut(replicas: 1, surviving: [])
         try makeJoined(.agent)

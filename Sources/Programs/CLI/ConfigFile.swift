@@ -24,7 +24,7 @@ enum ConfigFile {
             })
         // The command line then says how to join, whatever the file said at the first start.
         if given.contains("rejoin") {
-            given.formUnion(["cluster-init", "restore"])
+            given.formUnion(["cluster-init", "restore", "as-copy"])
             if !given.isDisjoint(with: ["token", "token-file"]) {
                 given.formUnion(["token", "token-file"])
             }

@@ -28,10 +28,10 @@ extension ClusterHealth {
             let (entries, wantsVolumes): ([BackupCatalog.Entry], Bool) = try await onThread {
                 (try BackupCatalog.local(directory), try BackupSettings.read(directory).hasVolumes)
             }
-            let listed: [BackupCatalog.Entry] = entries.filter {
+            let listed: [BackupCatalog.Entry] = BackupCatalog.oldestFirst(entries).filter {
                 $0.claims != nil
                     || $0.kind == BackupCatalog.unreadable && !$0.location.hasSuffix(".snapshot")
-            }.sorted { ($0.created, $0.revision ?? 0) < ($1.created, $1.revision ?? 0) }
+            }
             // A backup without volumes does not make up for a scheduled one that lacks some.
             let full: BackupCatalog.Entry? = listed.last { wantsVolumes && $0.kind != "backup" }
             guard let newest = full ?? listed.last else { return [] }

@@ -155,15 +155,7 @@ package struct ClusterHealth {
 
     /// A witness has only its peer port.
     private func isListening(_ witness: Member) async -> Bool {
-        guard let address = witness.peerURLs.first.flatMap({ ServerAddress(url: $0) }) else {
-            return false
-        }
-        let channel: (any Channel)? = try? await ClientBootstrap(
-            group: MultiThreadedEventLoopGroup.singleton
-        )
-        .connectTimeout(.seconds(5)).connect(host: address.host, port: Int(address.port)).get()
-        channel?.close(promise: nil)
-        return channel != nil
+        await witness.peerURLs.first.flatMap { ServerAddress(url: $0) }?.isListening() == true
     }
 
     private func status(of store: ExternalStore) async throws -> StoreStatus {

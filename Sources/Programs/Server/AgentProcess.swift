@@ -101,7 +101,9 @@ package struct AgentProcess {
             tasks.addTask {
                 let tunnels = TunnelKeeper(node: node, store: store, tls: tls, group: group)
                 await servers.runForEach(following: channel) {
-                    await serve($0, tunnels, tls, agent, copier)
+                    await serve(
+                        $0, tunnels, tls, CloneGuard.Answer(joined, next: agent.tunnelHandler),
+                        copier)
                 }
             }
             tasks.addTask { await reportWhenReady(store, runtime) }
@@ -256,9 +258,9 @@ package struct AgentProcess {
     /// Serves one server's requests until the task is cancelled.
     private func serve(
         _ server: GRPCChannel.Endpoint, _ tunnels: TunnelKeeper, _ tls: TLSClientOptions,
-        _ agent: NodeAgent, _ copier: VolumeCopier
+        _ agent: any HTTPHandler, _ copier: VolumeCopier
     ) async {
-        let handler = VolumeTransfer.Sender(copier, next: agent.tunnelHandler)
+        let handler = VolumeTransfer.Sender(copier, next: agent)
         await tunnels.serve(server, handler: handler) { [directory, node] in
             guard directory.isJoinedHost else { return }
             await RestoredVolumes.fetch(into: directory, node: node, from: server, tls: tls)

@@ -56,11 +56,12 @@ package struct JoinedHost {
     private func prepare() async throws -> HostSetup {
         try ReplicaExchange(directory).requireFinished()
         let restore: ClusterRestore? = try ClusterRestore.begin(
-            options.restore, in: directory, isJoined: true, name: options.name)
+            options.restore, in: directory, isJoined: true, options: options)
         do {
             try AuthorityInstaller.installPending(in: directory)
             let settings = try SettingsAtStart(directory, options, isRestored: restore != nil)
             var setup = try HostSetup(directory, settings.optionsWithoutRepeats)
+            try await restore?.checkAddresses(of: setup)
             try await setup.run(restoring: restore?.snapshot)
             try settings.save()
             try restore?.commit()

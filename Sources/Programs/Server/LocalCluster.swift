@@ -47,7 +47,8 @@ package struct LocalCluster {
         try ReplicaExchange(directory).requireFinished()
         let isOwnFolder: Bool = try directory.holdsOnlyOwnFiles()
         let restored: ClusterRestore? = try ClusterRestore.begin(
-            restore, in: directory, isJoined: false)
+            restore, in: directory, isJoined: false,
+            options: HostOptions(kubernetes, backups: backups))
         if let restored { try finish(restored) }
         try directory.ignoreInGit(wholly: isOwnFolder)
         try supervise()
@@ -62,6 +63,11 @@ package struct LocalCluster {
             _ = try RuntimeSettings.resolve(runtime, in: directory)
             try prepareSettings(isRestored: true)()
             try restored.seed(shape)
+            let layout: ClusterLayout = try directory.readLayout()
+            do { try checkPortsAreFree(layout, hasNetwork: false) } catch {
+                let advice: String = restore?.isCopy == true ? "" : "; " + RestoreRequest.copyAdvice
+                throw CommandError("nothing is restored: \(error)\(advice)")
+            }
             try restored.commit()
         } catch {
             restored.rollBack()

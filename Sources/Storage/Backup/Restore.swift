@@ -12,6 +12,8 @@ public struct Restore: Sendable {
     public var goal: RestoreGoal
     /// Revisions to leave out, so that none is used twice.
     public var bumpRevision: Int64 = 0
+    /// The bump is repeated until the revision is in a later multiple of it than this one.
+    public var overtakenRevision: Int64 = 0
     public var marksCompacted = false
 
     public init(source: String, archives: [String], goal: RestoreGoal) {
@@ -52,7 +54,9 @@ public struct Restore: Sendable {
         }
         defer { state.stop() }
         if goal != .snapshot { try replay(state, &prepared) }
-        let (bump, marks) = (bumpRevision, marksCompacted)
+        let behind: Int64 =
+            bumpRevision > 0 ? overtakenRevision / bumpRevision - state.revision / bumpRevision : 0
+        let (bump, marks) = (bumpRevision * (1 + max(0, behind)), marksCompacted)
         let clusterID = prepared.header.clusterID
         let path = scratch + "/restored.snapshot"
         prepared.header = try Backup.keyspace { () throws(KeyspaceError) in

@@ -1,4 +1,4 @@
-import Basics
+public import Basics
 public import Keyspace
 
 /// Takes a snapshot back to an earlier revision of the history that it holds.
@@ -9,9 +9,12 @@ public enum Rewind {
 
     /// Writes a snapshot of `revision` to `target`.
     ///
-    /// - Parameter scratch: a folder that does not exist yet, for what is made on the way.
+    /// - Parameters:
+    ///   - scratch: a folder that does not exist yet, for the keyspace that is made on the way.
+    ///   - edit: gives each put's new value. Nil leaves it out, which needs a compacted history.
     public static func save(
-        _ snapshot: String, at revision: Int64, to target: String, scratch: String
+        _ snapshot: String, at revision: Int64, to target: String, scratch: String,
+        edit: (KeyValue) -> Bytes? = { $0.value }
     ) throws(BackupError) -> SnapshotHeader {
         try FolderContent.make(scratch)
         return try keyspace { () throws(KeyspaceError) in
@@ -35,9 +38,13 @@ public enum Rewind {
                 }
                 try copy.set(auth)
             }
-            while case .change(let change)? = try history.next(),
+            while case .change(var change)? = try history.next(),
                 change.keyValue.modRevision <= revision
             {
+                if !change.isDelete {
+                    guard let value: Bytes = edit(change.keyValue) else { continue }
+                    change.keyValue.value = value
+                }
                 try copy.add(change)
             }
             try copy.finish(revision: revision, index: header.index, term: header.term)

@@ -62,7 +62,7 @@ struct BackupCommand: ParsableCommand {
                 if let copy, let target = copy.remote {
                     let name = BackupName(
                         time: WallTime(milliseconds: report.header.createdMilliseconds),
-                        series: maker.series + "-manual")
+                        series: maker.series + "-manual", revision: report.header.revision)
                     let sent: BackupRemote = try target.upload(
                         file, as: name, to: copy.recipients, host: place.directory.path)
                     print("copied to \(sent)")
@@ -190,13 +190,13 @@ struct BackupCommand: ParsableCommand {
                     print("note: the store does not answer, so these are only this host's files")
                     say("warning: \(await place.reason(for: error))", to: 2)
                 }
-                let rows: [[String]] = entries.map { entry in
+                let rows: [[String]] = BackupCatalog.oldestFirst(entries).map { entry in
                     [
                         entry.created, entry.server, entry.kind,
                         entry.revision.map(String.init) ?? "-", entry.bytes.map(byteText) ?? "-",
                         entry.location, entry.claims?.text ?? "-",
                     ].map(ChangeText.printable)
-                }.sorted { $0.lexicographicallyPrecedes($1) }
+                }
                 let heads: [String] = [
                     "MADE", "SERVER", "KIND", "REVISION", "SIZE", "LOCATION", "CLAIMS",
                 ]

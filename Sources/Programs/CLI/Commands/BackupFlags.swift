@@ -93,7 +93,15 @@ struct RestoreFlags: ParsableArguments {
     @Flag(help: "With --restore: leave out the backup's volumes.")
     var withoutVolumes: Bool = false
 
+    @Flag(
+        help: """
+            With --restore: run beside the original, with new CAs, suspended CronJobs, and none of \
+            its addresses, backup destinations or other hosts.
+            """)
+    var asCopy: Bool = false
+
     func validate() throws {
+        if asCopy, restore == nil { throw ValidationError("--as-copy needs --restore") }
         if let toTime, WallTime(written: toTime) == nil {
             throw ValidationError("--to-time is a time as 2026-11-22T20:47:39.5Z, not \(toTime)")
         }
@@ -109,6 +117,7 @@ struct RestoreFlags: ParsableArguments {
         request.time = toTime.flatMap { WallTime(written: $0) }
         request.identityPath = backupIdentity
         request.skipsVolumes = withoutVolumes
+        request.isCopy = asCopy
         return request
     }
 }

@@ -11,6 +11,7 @@ import RemoteStore
 import ServiceProxy
 import Settings
 import Store
+import Streams
 import Supervisor
 
 extension HostSetup {
@@ -54,8 +55,9 @@ extension HostSetup {
         }
         guard host.isWitness || !options.isWitness else {
             throw CommandError(
-                "\(directory.path) belongs to a server that is no witness; remove it from the"
-                    + " cluster, and give the witness another --data-dir")
+                "\(directory.path) belongs to a server that is no witness; start it without"
+                    + " --witness, or remove it from the cluster and give the witness another"
+                    + " --data-dir")
         }
         guard old.role == .server, !changesRole, let layout = try? directory.readLayout(),
             layout.externalStore == nil
@@ -103,10 +105,40 @@ extension HostSetup {
         try checkPorts(hasReplica: hasReplica)
     }
 
+    /// For a host that starts again. Each check comes before its replica or its pods can start.
+    func checkMayResume() async throws {
+        guard let stored = try HostSettings.read(directory), directory.hasLayout else { return }
+        if host.isWitness, try directory.readLayout().isRestored {
+            throw CommandError(
+                "this witness is its store's only member; to make it a server, run `martlet store"
+                    + " recover --force-new-cluster --data-dir \(directory.path)`")
+        }
+        guard stored.identity.address != host.identity.address else { return }
+        // If no server answers, the host starts, and is checked when it registers.
+        let tls = TLSClientOptions(authorityPEM: try directory.apiTrust())
+        let request = JoinRequest(host.identity)
+        let refusal: String? = try await KnownServers(directory).all.firstAnswer { server in
+            do {
+                let _: ClusterDescription = try await withTimeout(milliseconds: 4_000) {
+                    try await server.client(tls).ask(.describe, request)
+                }
+                return nil
+            } catch {
+                return (error as? APIError).flatMap { $0.code == 409 ? $0.message : nil }
+            }
+        }
+        if let refusal {
+            throw CommandError(refusal, exitCode: FatalExit.foreignDirectory.rawValue)
+        }
+    }
+
     /// Only for a new host: later, the cluster's own routes are among them.
-    func checkRoutes() throws(CommandError) {
+    ///
+    /// - Parameter takesOver: whether routes that a cluster has left on this host are its own.
+    func checkRoutes(takesOver: Bool = false) throws(CommandError) {
         guard !host.isWitness else { return }
         for route in HostInterface.routes() + HostInterface.routes(.ipv6) {
+            if takesOver, route.belongsToCluster { continue }
             for (flag, range) in ranges where route.conflicts(with: range) {
                 // The user's network may be in place already.
                 if host.podNetwork == .cni, flag == "--cluster-cidr" { continue }

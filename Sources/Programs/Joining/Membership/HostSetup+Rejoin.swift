@@ -37,7 +37,7 @@ extension HostSetup {
         var layout: ClusterLayout = try adoptAgain(cluster)
         try RuntimeIdentity.keep(in: directory, old)
         let known: String = identity.secret
-        identity.secret = unfinished ?? (changesRole ? Self.newSecret(identity) : known)
+        identity.secret = unfinished ?? (changesRole ? HostIdentity.newSecret() : known)
         let response: JoinResponse = try await register(&identity, with: token, at: client)
         try Files.save(rejoinPath, text: identity.secret, mode: 0o600)
 
@@ -56,12 +56,13 @@ extension HostSetup {
         return layout
     }
 
-    private static func newSecret(_ old: HostIdentity) -> String {
-        HostIdentity(name: old.name, role: old.role, address: old.address).secret
-    }
-
     /// The host's links, rules and pods are made for the ranges that it has.
     private mutating func adoptAgain(_ cluster: ClusterDescription) throws -> ClusterLayout {
+        guard cluster.copyID == nil || cluster.copyID == host.copyID else {
+            throw CommandError(
+                "--rejoin: that cluster was restored with --as-copy, and takes no host of another"
+                    + " one; join it with an empty --data-dir")
+        }
         guard network.serviceRange == cluster.serviceCIDR,
             network.clusterRange == cluster.clusterCIDR, host.podNetwork == cluster.podNetwork
         else {
@@ -84,7 +85,7 @@ extension HostSetup {
             do {
                 return try await client.ask(.register, JoinRequest(identity, token: token))
             } catch let error as APIError where error.code == 410 {
-                identity.secret = Self.newSecret(identity)
+                identity.secret = HostIdentity.newSecret()
             }
         }
         try Files.save(rejoinPath, text: identity.secret, mode: 0o600)

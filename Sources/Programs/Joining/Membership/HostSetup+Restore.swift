@@ -1,6 +1,8 @@
+package import AddressRecords
+import Addresses
 import Basics
 import Host
-import Settings
+package import Settings
 import Supervisor
 
 extension HostSetup {
@@ -13,6 +15,7 @@ extension HostSetup {
         }
         let credentials: HostCredentials = try ownCredentials()
         try check(hasReplica: true)
+        try checkRoutes(takesOver: options.restore?.isCopy != true)
         var layout: ClusterLayout = layout(clusterID: .random(in: 1 ... .max))
         layout.isRestored = true
         let target: String = directory.replicaPath(1)
@@ -22,5 +25,65 @@ extension HostSetup {
         try directory.install(try credentials.files(for: host.identity, now: .now()))
         host.server = nil
         return layout
+    }
+
+    /// Throws if this server cannot take the place of the original, whose store lists these servers
+    /// and this pool. Returns notes.
+    package func checkMaySucceed(_ servers: [ServerAddress], pool: AddressPool?) async throws
+        -> [String]
+    {
+        // `restore` names the files that are missing.
+        guard directory.isJoinedHost, let trusted = try? directory.apiTrust() else { return [] }
+        @Sendable func original(among places: [ServerAddress]) async -> ServerAddress? {
+            await places.firstAnswer { await $0.isServer(trusting: trusted) ? $0 : nil }
+        }
+        func refusal(_ reason: String) -> CommandError {
+            CommandError("nothing is restored: \(reason); \(RestoreRequest.copyAdvice)")
+        }
+        async let anywhere: ServerAddress? = original(among: servers)
+        if let taken = await original(among: [host.sharedServer, host.ownServer].compactMap { $0 })
+        {
+            throw refusal("the original cluster is running, and answers at \(taken)")
+        }
+        do { try checkAPIAddressIsFree() } catch { throw refusal(error.message) }
+        try checkRemembered(pool)
+        guard let running = await anywhere else { return [] }
+        // The pool's addresses prove nothing: agents that wait for this restore answer there too.
+        if let taken = options.addressPool ?? pool, taken.overlaps(pool) {
+            throw refusal("the original cluster is running at \(running), with the pool \(taken)")
+        }
+        return [
+            "the original cluster still answers at \(running), and has the same keys and backup"
+                + " settings; stop it, or restore again with --as-copy"
+        ]
+    }
+
+    /// The addresses were chosen for another machine, so they get the checks of new flags.
+    private func checkRemembered(_ pool: AddressPool?) throws(CommandError) {
+        if options.apiAddress == nil, let problem: String = host.apiAddressProblem {
+            throw CommandError("nothing is restored: \(problem)")
+        }
+        if let pool, options.addressPool == nil, pool.contains(host.identity.address) {
+            throw CommandError(
+                "nothing is restored: the address pool \(pool) overlaps this host's address"
+                    + " \(host.identity.address); pass another --address-pool")
+        }
+    }
+}
+
+extension HostSettings {
+    /// Why this machine cannot answer at the API's address, and what to do; nil if it can.
+    package var apiAddressProblem: String? {
+        guard let apiAddress, Link.all()?.contains(where: { $0.reaches(apiAddress) }) == false
+        else { return nil }
+        return "the API's address \(apiAddress) is not in a subnet of this host; start the server"
+            + " with another --api-address, or with --api-address none"
+    }
+}
+
+extension AddressPool {
+    /// Whether some address is in both pools.
+    package func overlaps(_ other: AddressPool?) -> Bool {
+        other?.ranges.contains { ranges.contains(where: $0.overlaps) } == true
     }
 }

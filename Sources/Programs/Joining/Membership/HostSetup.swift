@@ -71,6 +71,7 @@ package struct HostSetup {
         } else if !isNew, options.rejoins, let rejoined = try await rejoin() {
             layout = rejoined
         } else if !isNew {
+            try await checkMayResume()
             layout = try resume()
         } else if let server = options.server {
             layout = try await join(server)
@@ -171,6 +172,7 @@ package struct HostSetup {
         network.ipv6 = cluster.ipv6
         network.proxyMode = ProxyMode(rawValue: cluster.proxyMode) ?? .nftables
         host.podNetwork = cluster.podNetwork
+        host.copyID = cluster.copyID
         if options.role == .agent { host.disabled = cluster.disabled }
         if host.tlsNames.isEmpty { host.tlsNames = cluster.tlsNames }
         try adoptAPIAddress(cluster)

@@ -18,10 +18,13 @@ package struct HostRegistry: Sendable {
     private static let namePrefix: Bytes = Bytes("/martlet/hosts/".utf8)
     private static let witnessPrefix: Bytes = Bytes("/martlet/witnesses/".utf8)
     private static let rangePrefix: Bytes = Bytes("/martlet/pod-ranges/".utf8)
-    private static let system: WriteOptions = .server("martlet-join", fieldManager: "martlet-join")
+    static let system: WriteOptions = .server("martlet-join", fieldManager: "martlet-join")
 
     /// Where a server lists its backups.
     package static func backupsKey(_ server: String) -> Bytes { backupsPrefix + server.utf8 }
+
+    /// Holds the id of the host that has this name.
+    package static func nameKey(_ name: String) -> Bytes { namePrefix + name.utf8 }
 
     let pipeline: WritePipeline
     let clusterRange: IPNetwork
@@ -43,7 +46,7 @@ package struct HostRegistry: Sendable {
         }
         for attempt in 1...20 {
             let node: KeyValue? = try await store.record(nodeKey(host.name))
-            let holder: KeyValue? = try await store.record(Self.namePrefix + host.name.utf8)
+            let holder: KeyValue? = try await store.record(Self.nameKey(host.name))
             if holder?.value != Bytes(host.id.utf8) {
                 let server: KeyValue? = try await store.record(ServerList.key(host.name))
                 let hasWitness: Bool = try await isWitness(host.name)
@@ -83,7 +86,7 @@ package struct HostRegistry: Sendable {
     {
         let id = Bytes(host.id.utf8)
         if holder?.value == id, try await isWitness(host.name) { return false }
-        let nameKey: Bytes = Self.namePrefix + host.name.utf8
+        let nameKey: Bytes = Self.nameKey(host.name)
         var mutations: [CommitRequest.Mutation] = [
             .put(key: nameKey, value: id, lease: 0),
             .put(key: Self.witnessPrefix + host.name.utf8, value: [], lease: 0),
@@ -102,7 +105,7 @@ package struct HostRegistry: Sendable {
 
     /// Whether the host knows the secret with which its name was registered.
     func isHolder(_ host: HostIdentity) async throws -> Bool {
-        try await store.record(Self.namePrefix + host.name.utf8)?.value == Bytes(host.id.utf8)
+        try await store.record(Self.nameKey(host.name))?.value == Bytes(host.id.utf8)
     }
 
     func names() async throws -> [String] {
@@ -120,7 +123,7 @@ package struct HostRegistry: Sendable {
 
     /// Frees the name and the range. Returns false if the cluster knows no such host.
     func remove(_ name: String, revoking: Bool) async throws -> Bool {
-        let holder: KeyValue? = try await store.record(Self.namePrefix + name.utf8)
+        let holder: KeyValue? = try await store.record(Self.nameKey(name))
         if revoking, let holder { try await store.apply([revocation(holder)]) }
         let node: KeyValue? = try await store.record(nodeKey(name))
         if let node {
@@ -131,8 +134,8 @@ package struct HostRegistry: Sendable {
         }
         let claims: [KeyValue] = try await store.records(under: Self.rangePrefix)
         var keys: [Bytes] = claims.filter { $0.value == Bytes(name.utf8) }.map(\.key)
-        keys += [ServerList.key(name), Self.backupsKey(name), Self.namePrefix + name.utf8]
-        keys += [RotationService.key(name), Self.witnessPrefix + name.utf8]
+        keys += [ServerList.key(name), Self.backupsKey(name), Self.nameKey(name)]
+        keys += [RotationService.key(name), Self.witnessPrefix + name.utf8, CloneGuard.key(name)]
         try await store.apply(keys.map { .delete(key: $0) })
         ranges.rewind()
         return holder != nil || node != nil
@@ -183,7 +186,7 @@ package struct HostRegistry: Sendable {
         else {
             throw rejection(422, "the cluster range \(clusterRange) has no /24 left for this node")
         }
-        let nameKey: Bytes = Self.namePrefix + host.name.utf8
+        let nameKey: Bytes = Self.nameKey(host.name)
         let rangeKey: Bytes = Self.rangePrefix + range.description.utf8
         var options: WriteOptions = Self.system
         options.guards = [
@@ -196,6 +199,10 @@ package struct HostRegistry: Sendable {
         ]
         if let holder, holder.value != Bytes(host.id.utf8) {
             options.mutations.append(revocation(holder))
+        }
+        // A recovery has made it a server.
+        if try await isWitness(host.name) {
+            options.mutations.append(.delete(key: Self.witnessPrefix + host.name.utf8))
         }
         var labels: [String: String] = host.labels
         switch host.role {

@@ -31,6 +31,8 @@ public struct ClusterDescription: Codable, Sendable {
     public var storeEndpoints: [String] = []
     /// Nil from a server of release 0.3.
     public var takesWitnesses: Bool?
+    /// Nil unless the cluster was restored with `--as-copy`.
+    public var copyID: String?
 
     public init(clusterID: String, serviceCIDR: IPNetwork, clusterCIDR: IPNetwork) {
         self.clusterID = clusterID

@@ -23,6 +23,7 @@ public final class JoinService: Sendable {
     private let store: any Store
     private let admin: (any StoreAdmin)?
     private let hosts: HostRegistry
+    private let clones: CloneGuard
     private let tokens: TokenRegistry
     private let rotation: RotationService
     private let sharedKeys: SharedKeys
@@ -33,7 +34,7 @@ public final class JoinService: Sendable {
     package init(
         cluster: ClusterDescription, own: ServerAddress, credentials: HostCredentials,
         pipeline: WritePipeline, admin: (any StoreAdmin)?,
-        directory: DataDirectory,
+        directory: DataDirectory, tunnels: @escaping CloneGuard.Tunnels,
         log: Logger
     ) async throws {
         self.cluster = cluster
@@ -47,6 +48,7 @@ public final class JoinService: Sendable {
         store = pipeline.cache.store
         hosts = HostRegistry(
             pipeline: pipeline, clusterRange: cluster.clusterCIDR, ipv6Range: cluster.ipv6?.cluster)
+        clones = CloneGuard(hosts: hosts, tunnels: tunnels, log: log)
         tokens = TokenRegistry(store: pipeline.cache.store)
         noteRevoked(try await store.records(under: HostRegistry.revokedPrefix))
     }
@@ -121,6 +123,7 @@ public final class JoinService: Sendable {
         }
         guard NameRules.dnsSubdomain(host.name).isEmpty, (1..<UInt16.max).contains(host.storePort)
         else { throw rejection(400, "invalid node name or store port") }
+        if (host.name, "\(host.address)") != (own.name, own.host) { try await clones.check(host) }
     }
 
     /// The proof of a host that missed a rotation is of a key that is gone, and may be in the
@@ -194,6 +197,7 @@ public final class JoinService: Sendable {
                 throw error
             }
         }
+        await clones.note(host)
         if host.role == .server, request.clusterID == cluster.clusterID {
             try await followMove(of: host)
         }

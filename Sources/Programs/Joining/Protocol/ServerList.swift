@@ -1,4 +1,4 @@
-import Basics
+package import Basics
 import HTTP
 import Objects
 public import Settings
@@ -6,7 +6,7 @@ public import Store
 
 /// The cluster's servers, which every host may read through the node gate.
 public struct ServerList: Sendable {
-    private static let prefix: Bytes = Bytes("/martlet/servers/".utf8)
+    package static let prefix: Bytes = Bytes("/martlet/servers/".utf8)
 
     private let store: any Store
 
@@ -37,7 +37,8 @@ public struct ServerList: Sendable {
         try await store.apply(Set(listed).subtracting(members).map { .delete(key: Self.key($0)) })
     }
 
-    private static func decode(_ records: [KeyValue]) -> [ServerAddress] {
+    /// Leaves out records that cannot be read.
+    package static func decode(_ records: [KeyValue]) -> [ServerAddress] {
         records.compactMap { try? JoinCoding.decode($0.value) as ServerAddress }
     }
 }

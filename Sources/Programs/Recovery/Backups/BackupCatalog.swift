@@ -22,6 +22,17 @@ package enum BackupCatalog {
         package var location: String
         /// Nil for snapshots, and for backups whose list is not known.
         package var claims: BackupContents.Summary?
+        /// As in `BackupRank`. Nil without a header, and from a server of release 0.4.
+        var line: String?
+
+        fileprivate var rank: BackupRank {
+            let name: BackupName? = location.split { "/:".contains($0) }.last.flatMap {
+                BackupName(String($0))
+            }
+            return BackupRank(
+                line: line ?? name?.rank.line ?? location, revision: revision ?? name?.revision,
+                time: WallTime(rfc3339: created) ?? WallTime(seconds: 0))
+        }
     }
 
     /// The kind of a file whose header or list cannot be read.
@@ -31,6 +42,19 @@ package enum BackupCatalog {
     /// Lists the files of `martlet backup save`, which may be anywhere.
     static let savedName: String = "saved-backups.json"
     private static let entriesMax: Int = 200
+
+    /// Sorts by `BackupRank`. A damaged file of unknown revision may be the newest, and so comes
+    /// last if it was written after the newest of the others.
+    package static func oldestFirst(_ entries: some Sequence<Entry>) -> [Entry] {
+        let ranked = entries.sorted { ($0.location, $0.server) < ($1.location, $1.server) }
+            .map { (entry: $0, rank: $0.rank) }
+        let sorted: [Entry] = BackupRank.oldestFirst(ranked, by: \.rank).map(\.entry)
+        guard let newest = sorted.last else { return [] }
+        func mayBeNewer(_ entry: Entry) -> Bool {
+            entry.kind == unreadable && entry.rank.revision == nil && entry.created > newest.created
+        }
+        return sorted.filter { !mayBeNewer($0) } + sorted.filter(mayBeNewer)
+    }
 
     /// The files on this host that are still there.
     package static func local(
@@ -60,7 +84,8 @@ package enum BackupCatalog {
                 Entry(
                     server: server,
                     kind: name.series.hasSuffix(volumesMark) ? "backup+volumes" : "backup",
-                    created: name.time.rfc3339, location: remote.appending(text).description,
+                    created: name.time.rfc3339, revision: name.revision,
+                    location: remote.appending(text).description,
                     claims: local.first { $0.location.hasSuffix("/" + name.text) }?.claims)
             }
         }
@@ -77,7 +102,7 @@ package enum BackupCatalog {
     package static func publish(_ entries: [Entry], of server: String, in store: any Store)
         async throws
     {
-        let newest: [Entry] = Array(entries.sorted { $0.created < $1.created }.suffix(entriesMax))
+        let newest: [Entry] = Array(oldestFirst(entries).suffix(entriesMax))
         try await store.apply([
             .put(
                 key: HostRegistry.backupsKey(server), value: try JoinCoding.encode(newest), lease: 0
@@ -108,9 +133,11 @@ package enum BackupCatalog {
         if let report: BackupReport = try? index.report(of: path) {
             entry.kind = report.header.volumeNodes.isEmpty ? "backup" : "backup+volumes"
             entry.claims = report.contents?.summary
+            entry.line = BackupRank.line(of: report.header.clusterID)
             (made, entry.revision) = (report.header.createdMilliseconds, report.header.revision)
         } else if let header = try? SnapshotFile.header(path) {
             entry.kind = "snapshot"
+            entry.line = BackupRank.line(of: header.clusterID)
             (made, entry.revision) = (header.createdMilliseconds, header.revision)
         } else {
             // Retention may have removed it meanwhile.

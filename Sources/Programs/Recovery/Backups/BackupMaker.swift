@@ -38,7 +38,7 @@ package struct BackupMaker: Sendable {
     }
 
     /// Differs between servers, and between a cluster and one that is restored from it.
-    package var series: String { "\(server ?? "local")-\(hexadecimal(layout.clusterID).suffix(8))" }
+    package var series: String { "\(server ?? "local")-\(BackupRank.line(of: layout.clusterID))" }
 
     /// The nodes of this host.
     private var ownNodes: [String] { server.map { [$0] } ?? (1...64).map { "node-\($0)" } }

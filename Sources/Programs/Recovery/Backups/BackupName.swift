@@ -1,14 +1,17 @@
 package import Basics
 
-/// The file name of a scheduled backup: `20261122T204739Z-SERIES.backup`. Names sort by time.
+/// The file name of a scheduled backup: `20261122T204739Z-SERVER-LINE.rREVISION[-MARK].backup`.
 package struct BackupName: Sendable, Hashable {
     package let time: WallTime
     /// Tells whose it is. Retention counts within one series and never touches another.
     package let series: String
+    /// For the copies on a remote, whose headers are encrypted. Releases up to 0.4 left it out.
+    package let revision: Int64?
 
-    package init(time: WallTime, series: String) {
+    /// - Parameter series: `SERVER-LINE`, and then perhaps `-volumes` or `-manual`.
+    package init(time: WallTime, series: String, revision: Int64?) {
         self.time = WallTime(seconds: time.seconds)
-        self.series = series
+        (self.series, self.revision) = (series, revision)
     }
 
     /// Also reads the name of an encrypted copy.
@@ -22,21 +25,59 @@ package struct BackupName: Sendable, Hashable {
         guard let time = WallTime(rfc3339: "\(date):\(part(11..<13)):\(part(13..<16))") else {
             return nil
         }
-        self.init(time: time, series: part(17..<plain.count - 7))
+        let rest: String = part(17..<plain.count - 7)
+        let (stem, mark) = Self.split(rest)
+        guard let start = stem.ranges(of: ".r").last,
+            let revision = Int64(stem[start.upperBound...]), stem.hasSuffix(".r\(revision)")
+        else {
+            self.init(time: time, series: rest, revision: nil)
+            return
+        }
+        self.init(time: time, series: stem[..<start.lowerBound] + mark, revision: revision)
     }
 
     package var text: String {
-        time.rfc3339.filter { $0 != "-" && $0 != ":" } + "-\(series).backup"
+        let (stem, mark) = Self.split(series)
+        return time.rfc3339.filter { $0 != "-" && $0 != ":" }
+            + "-\(stem)\(revision.map { ".r\($0)" } ?? "")\(mark).backup"
+    }
+
+    var server: String { words.dropLast().joined(separator: "-") }
+    var mayHoldVolumes: Bool { !Self.split(series).mark.isEmpty }
+    var rank: BackupRank {
+        BackupRank(line: words.suffix(1).joined(), revision: revision, time: time)
+    }
+
+    private var words: [Substring] {
+        Self.split(series).stem.split(separator: "-", omittingEmptySubsequences: false)
+    }
+
+    private static func split(_ series: String) -> (stem: Substring, mark: String) {
+        let mark: String =
+            [BackupCatalog.volumesMark, "-manual"].first(where: series.hasSuffix) ?? ""
+        return (series.dropLast(mark.count), mark)
+    }
+
+    /// Sorts the names of one line. Of two with one revision, that from the future is the older:
+    /// it was made before the clock was set back.
+    package static func oldestFirst(_ names: [BackupName], now: WallTime) -> [BackupName] {
+        func order(_ name: BackupName) -> (Int64, Int, WallTime) {
+            (name.revision ?? 0, name.time <= now ? 1 : 0, name.time)
+        }
+        return names.sorted { order($0) < order($1) }
     }
 
     /// The names to delete so that `count` of the series of `newest` stay. `newest` is the one that
-    /// was made last, and stays even if the clock was set back.
+    /// was made last, and always stays. The oldest come first.
     package static func superfluous(
         _ names: [String], newest: BackupName, keeping count: Int
     ) -> [String] {
-        let others: [String] = names.filter { name in
-            BackupName(name).map { $0.series == newest.series && $0 != newest } ?? false
+        let others: [(text: String, rank: BackupRank)] = names.compactMap { text in
+            guard let name = BackupName(text), name.series == newest.series, name != newest else {
+                return nil
+            }
+            return (text, name.rank)
         }
-        return Array(others.sorted().dropLast(max(1, count) - 1))
+        return BackupRank.oldestFirst(others, by: \.rank).dropLast(max(1, count) - 1).map(\.text)
     }
 }

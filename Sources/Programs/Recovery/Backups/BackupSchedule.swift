@@ -151,16 +151,17 @@ package final class BackupSchedule: Sendable {
 
     private func takeIfDue() async throws {
         let now: WallTime = .now()
-        // Backups from the future, after the clock was set back, do not hold up new ones.
         let (newest, contents): (BackupName?, BackupContents?) = try await onThread { [self] in
-            let own: [BackupName] = try Files.entriesIfPresent(folder)
+            let all: [BackupName] = try Files.entriesIfPresent(folder)
                 .filter { $0.hasSuffix(".backup") }.compactMap { BackupName($0) }
-                .filter { isOwn($0) && $0.time <= now }
+            let own: [BackupName] = BackupName.oldestFirst(all.filter(isOwn), now: now)
             let complete: BackupName? = own.last { (try? report(of: $0))?.isComplete == true }
             state.withLock { ($0.newest, $0.complete.local) = (own.last, complete) }
             return (own.last, own.last.flatMap { try? report(of: $0).contents })
         }
-        if let newest, UInt64(clamping: now.seconds - newest.time.seconds) < everySeconds,
+        // A backup from the future, after the clock was set back, does not hold up the next.
+        if let newest, newest.time <= now,
+            UInt64(clamping: now.seconds - newest.time.seconds) < everySeconds,
             try await !RotationBackup(directory).isDue(after: newest.time, now: now, in: store)
         {
             let age: Duration = .seconds(now.seconds - newest.time.seconds)
@@ -219,10 +220,10 @@ package final class BackupSchedule: Sendable {
         }
         let now: WallTime = .now()
         let mark: String = mode == .omitted || failure != nil ? "" : BackupCatalog.volumesMark
-        let backup = BackupName(time: now, series: maker.series + mark)
         var stream: SnapshotStream? = try keyspace.snapshot(
             clusterID: replica.clusterID, createdMilliseconds: now.milliseconds)
         guard let header = stream?.header else { return }
+        let backup = BackupName(time: now, series: maker.series + mark, revision: header.revision)
         // An open stream keeps the keyspace from reusing pages, and volumes take long.
         func next() throws -> Bytes? {
             let frame: Bytes? = try stream?.next()

@@ -5,24 +5,22 @@ import Host
 package struct BackupCandidate: Equatable {
     /// The file's name.
     package let name: String
-    let time: WallTime
+    var rank: BackupRank
     /// Empty for `martlet up`.
     package let server: String
     /// The nodes whose volumes it may hold; nil if that is not known.
     let volumeNodes: [String]?
+
+    var time: WallTime { rank.time }
 }
 
 extension BackupCandidate {
     /// Nil unless it is the name of a scheduled or uploaded backup.
     package init?(named text: String) {
         guard let name = BackupName(text) else { return nil }
-        var parts: [Substring] = name.series.split(separator: "-", omittingEmptySubsequences: false)
-        let mayHoldVolumes: Bool = parts.last == "volumes" || parts.last == "manual"
-        parts = parts.dropLast(mayHoldVolumes ? 2 : 1)
-        let server: String = parts.joined(separator: "-")
         self.init(
-            name: text, time: name.time, server: server == "local" ? "" : server,
-            volumeNodes: mayHoldVolumes ? nil : [])
+            name: text, rank: name.rank, server: name.server == "local" ? "" : name.server,
+            volumeNodes: name.mayHoldVolumes ? nil : [])
     }
 }
 
@@ -66,7 +64,8 @@ package struct BackupChoice: Equatable {
         among candidates: [BackupCandidate], for host: RestoringHost?, time: WallTime?,
         isHere: (BackupCandidate) throws -> Bool
     ) throws {
-        let all: [BackupCandidate] = candidates.sorted { ($0.time, $0.name) < ($1.time, $1.name) }
+        let all: [BackupCandidate] = BackupRank.oldestFirst(
+            candidates.sorted { $0.name < $1.name }, by: \.rank)
         let alike: [BackupCandidate] = all.filter { $0.server.isEmpty != host?.isJoined }
         var own: [BackupCandidate] = alike.isEmpty ? all : alike
         let servers: [String] = Set(own.map(\.server)).sorted()
@@ -83,15 +82,49 @@ package struct BackupChoice: Equatable {
             }
             own.removeAll { $0.server != name }
         }
-        guard let chosen = time.flatMap({ goal in own.first { goal < $0.time } }) ?? own.last else {
+        guard let chosen = time.flatMap({ Self.first(after: $0, in: own) }) ?? own.last else {
             return nil
         }
         self.chosen = chosen
-        let rest: [BackupCandidate] = alike.filter { $0 != chosen }
-        let isTooLate: (BackupCandidate) -> Bool = { time != nil && chosen.time < $0.time }
-        others = rest.filter { !isTooLate($0) }.reversed() + rest.filter(isTooLate)
-        notes = rest.suffix(1).filter { chosen.time < $0.time && !isTooLate($0) }.map {
-            "\($0.name) of the server \($0.server) is newer than this server's last backup"
+        let older: [BackupCandidate] = alike.prefix { $0 != chosen }
+        let newer = Array(alike.dropFirst(older.count + 1))
+        guard time == nil else {
+            (others, notes) = (older.reversed() + newer, [])
+            return
         }
+        others = (older + newer).reversed()
+        notes =
+            Self.doubts(about: chosen, among: own)
+            + newer.suffix(1).map {
+                "\($0.name) of the server \($0.server) is newer than this server's last backup"
+            }
+    }
+
+    /// A backup's date does not count if a newer one of its line is dated before the goal.
+    private static func first(after goal: WallTime, in sorted: [BackupCandidate])
+        -> BackupCandidate?
+    {
+        Dictionary(grouping: sorted, by: \.rank.line).values
+            .compactMap { $0.reversed().prefix { goal < $0.time }.last }
+            .min { ($0.time, $0.name) < ($1.time, $1.name) }
+    }
+
+    /// Names the backups that the user may have expected instead.
+    private static func doubts(about chosen: BackupCandidate, among own: [BackupCandidate])
+        -> [String]
+    {
+        var notes: [String] = []
+        if let later = own.last(where: { chosen.time < $0.time }) {
+            let reason: String =
+                later.rank.line == chosen.rank.line
+                ? "has a lower revision, so a clock was wrong" : "is not of the latest restore"
+            notes.append("passed over \(later.name), which has a later date but \(reason)")
+        }
+        if let rival = own.last(where: { $0.rank.line != chosen.rank.line }),
+            rival.rank.billion == chosen.rank.billion
+        {
+            notes.append("passed over \(rival.name) of another store, only because of its date")
+        }
+        return notes
     }
 }

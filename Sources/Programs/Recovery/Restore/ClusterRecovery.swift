@@ -2,6 +2,7 @@ package import Backup
 import Basics
 import Glibc
 import Host
+import Joining
 import Keyspace
 import Raft
 import ReplicaCore
@@ -20,9 +21,6 @@ package struct ClusterRecovery {
         package var revision: Int64
         package var isLocalCluster: Bool
     }
-
-    /// The other hosts run on, and must list again if they have seen revisions that are lost.
-    private static let joinedRevisionGap: Int64 = 1_000_000_000
 
     private let dataDir: String
     /// Nil for the most up to date.
@@ -50,7 +48,7 @@ package struct ClusterRecovery {
         Files.remove(scratch)
         defer { Files.remove(scratch) }
         try Files.ensureDirectory(scratch, mode: 0o700)
-        let recovered = try Recovery(
+        var recovered = try Recovery(
             replica: directory.replicaPath(survivor), committedOnly: committedOnly
         ).run(scratch: scratch)
         let snapshot = try bumped(recovered, scratch)
@@ -61,6 +59,16 @@ package struct ClusterRecovery {
         try RuntimeIdentity.keep(in: directory, old)
         let aside: String = try ReplicaExchange(directory)
             .run(from: staging, old: old, new: try staging.readLayout())
+        if let host = try HostSettings.read(directory), host.isWitness {
+            let stored = try StoredCluster(keyspace: scratch + "/keyspace")
+            try InheritedSettings(directory: directory).refresh(from: stored)
+            recovered.notes += try WitnessPromotion.run(in: directory, stored)
+            let problem: String? = try HostSettings.read(directory)?.apiAddressProblem
+            let url: String = "https://\(host.identity.address):\(host.apiPort)"
+            recovered.notes += [problem, "restart each agent with --server \(url)"].compactMap {
+                $0
+            }
+        }
         return Outcome(
             recovered: recovered, survivor: survivor, layout: layout, aside: aside,
             revision: snapshot.revision, isLocalCluster: isLocalCluster(layout))
@@ -69,8 +77,9 @@ package struct ClusterRecovery {
     private func bumped(
         _ recovered: Recovery.Recovered, _ scratch: String
     ) throws -> (path: String, revision: Int64) {
+        // The other hosts run on, and must list again if they have seen revisions that are lost.
         let needsGap: Bool = bumpRevision == 0 && DataDirectory(dataDir).isJoinedHost
-        let bumpRevision: Int64 = needsGap ? Self.joinedRevisionGap : bumpRevision
+        let bumpRevision: Int64 = needsGap ? BackupRank.lineRevisions : bumpRevision
         guard bumpRevision > 0 else { return (recovered.path, recovered.header.revision) }
         var restore = Restore(source: recovered.path, archives: [], goal: .snapshot)
         restore.bumpRevision = bumpRevision

@@ -1,6 +1,7 @@
 import Backup
 import Basics
 import Host
+package import Joining
 import Keyspace
 package import Settings
 import Supervisor
@@ -11,8 +12,6 @@ import Supervisor
 /// unfinished, and until `commit` a list in it names what was added. So a failed or killed restore
 /// is undone and never started from.
 package struct ClusterRestore {
-    /// Clients that saw revisions after the snapshot must list again instead of missing changes.
-    private static let revisionGap: Int64 = 1_000_000_000
     /// What laying out a cluster makes.
     private static let laidOut: [String] =
         ["cluster.json", "kubeconfig", "pki", "runtime.json", "network.json", "backup.json"]
@@ -29,6 +28,8 @@ package struct ClusterRestore {
     package private(set) var replicaCount: Int?
     package private(set) var nodeCount: Int?
     private var lines: [String] = []
+    /// The cluster whose place the new one takes; nil for a copy.
+    private var original: StoredCluster?
 
     private var scratch: String { directory.path + "/restoring" }
     private var listPath: String { scratch + "/added" }
@@ -37,9 +38,10 @@ package struct ClusterRestore {
     /// Puts keys, settings and volumes in place and prepares the snapshot. Without a request it
     /// returns nil, and only checks that no restore was left unfinished.
     ///
-    /// - Parameter name: the value of `--node-name`.
+    /// - Parameter options: the other flags of this start.
     package static func begin(
-        _ request: RestoreRequest?, in directory: DataDirectory, isJoined: Bool, name: String? = nil
+        _ request: RestoreRequest?, in directory: DataDirectory, isJoined: Bool,
+        options: HostOptions = HostOptions(role: .server)
     ) throws -> ClusterRestore? {
         var restore = ClusterRestore(directory: directory)
         guard let request else {
@@ -62,13 +64,22 @@ package struct ClusterRestore {
         }
         do {
             let host = RestoringHost(
-                isJoined: isJoined, givenName: name, hostName: hostName().lowercased())
-            try restore.prepare(request, on: host)
+                isJoined: isJoined, givenName: options.name, hostName: hostName().lowercased())
+            try restore.prepare(request, on: host, options)
         } catch {
             restore.rollBack()
             throw CommandError("nothing is restored: \(CommandError(wrapping: error).message)")
         }
         return restore
+    }
+
+    /// Throws if the joined server would take an address that the original still uses, or one that
+    /// does not fit this host.
+    package func checkAddresses(of setup: HostSetup) async throws {
+        guard let original else { return }
+        for note in try await setup.checkMaySucceed(original.servers, pool: original.pool) {
+            say("note: \(note)")
+        }
     }
 
     /// Lays out the replicas of `martlet up`.
@@ -108,7 +119,9 @@ package struct ClusterRestore {
         Files.remove(scratch)
     }
 
-    private mutating func prepare(_ request: RestoreRequest, on host: RestoringHost) throws {
+    private mutating func prepare(
+        _ request: RestoreRequest, on host: RestoringHost, _ options: HostOptions
+    ) throws {
         let present: [String] = try Files.names(directory.path)
         let staging = DataDirectory(scratch + "/new")
         try Files.makeDirectories(staging.path)
@@ -120,7 +133,11 @@ package struct ClusterRestore {
         var volumes = VolumeRestore(staging: staging, scratch: scratch)
         var others: [BackupCandidate] = []
         switch try source.resolve(for: host) {
-        case .snapshots(let found): restore = found
+        case .snapshots(let found):
+            guard !request.isCopy || !host.isJoined && !present.contains("pki") else {
+                throw CommandError("--as-copy needs a backup, not a snapshot with saved keys")
+            }
+            restore = found
         case .backup(let chosen):
             (backup, origin, others) = (chosen.path, chosen.shown, chosen.others)
             try requireEmpty(present, request)
@@ -128,12 +145,23 @@ package struct ClusterRestore {
             lines += chosen.notes.map { "note: \($0)" }
             restore = try unpack(chosen.path, request, &volumes, isJoined: host.isJoined)
         }
-        restore.bumpRevision = Self.revisionGap
+        // A server's files for a snapshot are in place already.
+        let inherited = InheritedSettings(
+            directory: directory.isJoinedHost ? directory : staging, options: options)
+        if !request.isCopy {
+            let seen = try inherited.highestRevision(
+                beside: request.source, among: others, for: directory)
+            restore.overtakenRevision = seen.revision
+            lines += seen.notes.map { "note: \($0)" }
+        }
+        // Clients that saw revisions after the snapshot must list again instead of missing changes.
+        restore.bumpRevision = BackupRank.lineRevisions
         restore.marksCompacted = true
         let prepared: Restore.Prepared = try restore.prepare(scratch: scratch)
         snapshot = prepared.path
-        let stored = try StoredCluster(keyspace: scratch + "/keyspace")
+        var stored = try StoredCluster(keyspace: scratch + "/keyspace")
         try host.checkMayBecome(volumes.server, nodes: stored.nodeNames)
+        stored = try settleIdentity(prepared, stored, inherited, isCopy: request.isCopy)
         if let backup, !request.skipsVolumes {
             let files: [String] =
                 try [snapshot]
@@ -153,6 +181,26 @@ package struct ClusterRestore {
         nodeCount = nodeCount ?? stored.localNodeCount
         lines += (prepared.notes + (try stored.complete(directory))).map { "note: \($0)" }
         lines.append("restored \(origin) as revision \(prepared.header.revision)")
+    }
+
+    /// Makes the cluster the original's successor or a copy of it, and returns what it stores then.
+    private mutating func settleIdentity(
+        _ prepared: Restore.Prepared, _ stored: StoredCluster, _ inherited: InheritedSettings,
+        isCopy: Bool
+    ) throws -> StoredCluster {
+        try inherited.refresh(from: stored)
+        lines += try WitnessPromotion.run(in: inherited.directory, stored).map { "note: \($0)" }
+        guard isCopy else {
+            try inherited.checkRemote()
+            original = stored
+            return stored
+        }
+        try inherited.checkCopySharesNothing(with: stored)
+        let keyspace: String = scratch + "/keyspace"
+        lines += try ClusterCopy(staging: inherited.directory, directory: directory)
+            .run(prepared, keyspace: keyspace, isKubernetes: stored.isKubernetes)
+            .map { "note: \($0)" }
+        return try StoredCluster(keyspace: keyspace)
     }
 
     private func install(_ staging: DataDirectory, beside present: [String]) throws {

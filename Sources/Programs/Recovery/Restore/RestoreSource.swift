@@ -87,22 +87,47 @@ struct RestoreSource {
                 if let candidate = BackupCandidate(named: name) { return candidate }
                 throw CommandError("\(error); it may be the newest, so name the backup to restore")
             }
+            let rank = BackupRank(
+                line: BackupRank.line(of: header.clusterID), revision: header.revision,
+                time: WallTime(milliseconds: header.createdMilliseconds))
             return BackupCandidate(
-                name: name, time: WallTime(milliseconds: header.createdMilliseconds),
-                server: header.server, volumeNodes: header.volumeNodes)
+                name: name, rank: rank, server: header.server, volumeNodes: header.volumeNodes)
         }
     }
 
     private func choose(among candidates: [BackupCandidate], for host: RestoringHost?) throws
         -> Chosen?
     {
-        guard
-            let choice = try BackupChoice(
-                among: candidates, for: host, time: request.time, isHere: wasMadeHere)
-        else { return nil }
+        func choose(_ known: [BackupCandidate]) throws -> BackupChoice? {
+            try BackupChoice(among: known, for: host, time: request.time, isHere: wasMadeHere)
+        }
+        guard let first: BackupChoice = try choose(candidates) else { return nil }
+        let known: [BackupCandidate] = try readingRevisions(candidates, rivalling: first.chosen)
+        guard let choice = known == candidates ? first : try choose(known) else { return nil }
         var chosen: Chosen = try open(choice.chosen)
         (chosen.others, chosen.notes) = (choice.others, choice.notes)
         return chosen
+    }
+
+    /// A name of release 0.4 or earlier tells only a date. Where dates leave a doubt, because one
+    /// is in the future or after that of the chosen backup, this reads the headers.
+    private func readingRevisions(_ all: [BackupCandidate], rivalling chosen: BackupCandidate)
+        throws
+        -> [BackupCandidate]
+    {
+        let now: WallTime = .now()
+        let own: [BackupCandidate] = all.filter { $0.server == chosen.server }
+        let latest: WallTime = own.map(\.time).filter { $0 <= now }.max() ?? now
+        let rivals: [BackupCandidate] = own.filter { latest <= $0.time }
+        guard request.time == nil, rivals != [chosen] else { return all }
+        return try all.map { candidate in
+            guard candidate.rank.revision == nil, rivals.contains(candidate) else {
+                return candidate
+            }
+            var read: BackupCandidate = candidate
+            read.rank.revision = try BackupReader(try open(candidate).path).header.revision
+            return read
+        }
     }
 
     private func wasMadeHere(_ candidate: BackupCandidate) throws -> Bool {

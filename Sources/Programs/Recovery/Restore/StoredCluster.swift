@@ -1,4 +1,6 @@
+import AddressRecords
 import Basics
+import ClusterSettings
 import Documents
 import Host
 import Joining
@@ -9,6 +11,7 @@ import ReplicaCore
 package import Settings
 import Store
 import Supervisor
+import Views
 
 /// What the objects in a restored store tell about the data directory that they came from.
 package struct StoredCluster {
@@ -20,7 +23,13 @@ package struct StoredCluster {
     private var ipv6PodRange: IPNetwork?
     private var hasSealedSecrets: Bool = false
     private var volumes: [LocalVolume] = []
-    private var isKubernetes: Bool = false
+    private(set) var isKubernetes: Bool = false
+    /// The IPv4 ranges of the nodes.
+    private(set) var podRanges: [IPNetwork] = []
+    private(set) var servers: [ServerAddress] = []
+    private(set) var pool: AddressPool?
+    /// Nil in a store of release 0.4 or earlier.
+    private(set) var settings: StoredSettings?
     private(set) var claims = ClaimInventory(claims: [], volumes: [])
 
     /// - Parameter keyspace: the folder of one that is not open.
@@ -49,6 +58,7 @@ package struct StoredCluster {
             else { return }
             runtimes[name] =
                 json.path("status", "nodeInfo", "containerRuntimeVersion")?.stringValue ?? ""
+            if let range = IPNetwork(CoreV1.Node(json).spec.podCIDR) { podRanges.append(range) }
             let second: JSON? = json.path("spec", "podCIDRs")?.elements.dropFirst().first
             let found: [IPNetwork?] = [ipv6PodRange, IPNetwork(second?.stringValue ?? "")]
             ipv6PodRange = found.compactMap { $0 }.min { $0.base < $1.base }
@@ -60,6 +70,19 @@ package struct StoredCluster {
             serviceRange = ranges.first?.stringValue.flatMap(NetworkOptions.serviceRange)
             ipv6ServiceRange = ranges.last?.stringValue.flatMap(IPv6Ranges.serviceRange)
         }
+        if isKubernetes { try readAddressesAndSettings(inspector) }
+    }
+
+    /// A value that cannot be decoded is one that no server would use.
+    private mutating func readAddressesAndSettings(_ inspector: KeyspaceInspector) throws {
+        func each(_ range: KeyRange, _ visit: (KeyValue) -> Void) throws {
+            _ = try inspector.values(range, revision: 0, visit).get()
+        }
+        try each(.prefix(ServerList.prefix)) { servers += ServerList.decode([$0]) }
+        try each(.key(StoredSettings.key)) { settings = try? JoinCoding.decode($0.value) }
+        let poolKey: Bytes = ResourceKind.configMap.key(
+            namespace: AddressPool.namespace, name: AddressPool.name)
+        try each(.key(poolKey)) { pool = try? AddressPool(configMap: Object.decode($0)) }
     }
 
     /// Completes a directory whose replicas were just seeded from a snapshot; returns notes.
@@ -127,7 +150,8 @@ package struct StoredCluster {
         return notes
     }
 
-    private func adoptRuntime(_ directory: DataDirectory, own: String?) throws -> [String] {
+    /// Gives a directory without a runtime that of the stored nodes. Returns notes.
+    func adoptRuntime(_ directory: DataDirectory, own: String?) throws -> [String] {
         guard !Files.exists(directory.path + "/runtime.json") else { return [] }
         let known: [String: String] = runtimes.filter { !$0.value.isEmpty }
         let version: String? = own.flatMap { known[$0] } ?? known.min { $0.key < $1.key }?.value
@@ -144,7 +168,7 @@ package struct StoredCluster {
                 ? "the nodes ran on another runtime: pass --runtime cri and"
                     + " --container-runtime-endpoint"
                 : "the runtime is containerd; registry mirrors and a runtime socket of your own"
-                    + " are not in a snapshot"
+                    + " are not restored"
         ]
     }
 }

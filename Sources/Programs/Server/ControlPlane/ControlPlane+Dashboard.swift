@@ -39,8 +39,8 @@ extension ControlPlane {
     {
         let local: [BackupCatalog.Entry] = try await onThread { try BackupCatalog.local(directory) }
         let all = Set(local + (try await BackupCatalog.published(in: store)))
-        let newest: [BackupCatalog.Entry] = all.filter { $0.bytes != nil && $0.kind != "snapshot" }
-            .sorted { ($0.created, $0.server) > ($1.created, $1.server) }
+        let newest: [BackupCatalog.Entry] = BackupCatalog.oldestFirst(all).reversed()
+            .filter { $0.bytes != nil && $0.kind != "snapshot" }
         return .array(
             newest.prefix(10).map { entry in
                 let isUnreadable: Bool = entry.kind == BackupCatalog.unreadable

@@ -10,7 +10,7 @@ import Settings
 
 extension ControlPlane {
     /// Nil under `martlet up`, which no host can join.
-    func joinService(_ pipeline: WritePipeline) async throws -> JoinService? {
+    func joinService(_ server: APIServer) async throws -> JoinService? {
         guard let host = try HostSettings.read(directory), let own = host.ownServer else {
             return nil
         }
@@ -26,12 +26,13 @@ extension ControlPlane {
         cluster.tlsNames = host.tlsNames
         cluster.storeEndpoints = layout.externalStore?.endpoints ?? []
         cluster.takesWitnesses = admin != nil
+        cluster.copyID = host.copyID
         cluster.encryptsSecrets = SharedKeys(directory).hasSecretsKey
         return try await JoinService(
             cluster: cluster, own: own,
             credentials: HostCredentials(try ClusterPKI(directory, now: .now()).api),
-            pipeline: pipeline, admin: admin, directory: directory,
-            log: log)
+            pipeline: server.pipeline, admin: admin, directory: directory,
+            tunnels: { await server.tunnels.open(to: $0) }, log: log)
     }
 
     /// Gives the endpoints of the `kubernetes` Service. Nil under `martlet up`, whose servers only

@@ -67,7 +67,7 @@ struct ControlPlane {
         acceptDashboardSessions(&options)
         let server = APIServer(store: store, cache: cache, options: options)
         api.withLock { $0 = server }
-        let join: JoinService? = try await joinService(server.pipeline)
+        let join: JoinService? = try await joinService(server)
         let handler = VolumeTransfer.Relay(
             tunnels: server.tunnels,
             next: RestoredVolumes.Offer(directory, next: withDashboard(server, signIn, group)))

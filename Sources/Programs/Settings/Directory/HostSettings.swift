@@ -26,6 +26,8 @@ package struct HostSettings: Codable, Sendable {
     package var server: ServerAddress?
     /// The id of the token with which the host last joined again.
     package var rejoinToken: String?
+    /// Tells a cluster that was restored with `--as-copy` from its original and from other copies.
+    package var copyID: String?
     /// The components that the servers had turned off when an agent last asked.
     package var disabled: [String] = []
     package var cniConfiguration: String = "/etc/cni/net.d"

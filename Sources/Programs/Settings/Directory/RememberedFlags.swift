@@ -13,7 +13,7 @@ package struct RememberedFlags: Sendable {
         "nodes", "runtime", "container-runtime-endpoint", "registry-mirror", "service-cidr",
         "cluster-cidr", "proxy-mode", "secrets-encryption", "write-cni-config",
         "cluster-init", "server", "token", "token-file", "rejoin", "node-name", "api-address",
-        "address-pool",
+        "address-pool", "as-copy",
     ]
     /// How the names of the flags end whose value is a path.
     private static let pathEndings: [String] = [

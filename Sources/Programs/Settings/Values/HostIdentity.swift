@@ -10,7 +10,7 @@ public struct HostIdentity: Codable, Sendable, Equatable {
     public var labels: [String: String] = [:]
     public var taints: [NodeTaint] = []
     /// Chosen before the first request, so that a repeated join is not taken for a duplicate.
-    public var secret: String = randomHex(bytes: 32)
+    public var secret: String = HostIdentity.newSecret()
     /// The cluster's signature of name, role and secret. It replaces the token after the join.
     public var proof: String?
     public var podCIDR: IPNetwork?
@@ -22,6 +22,9 @@ public struct HostIdentity: Codable, Sendable, Equatable {
         self.role = role
         self.address = address
     }
+
+    /// A secret that no other host has.
+    package static func newSecret() -> String { randomHex(bytes: 32) }
 
     /// Tells this host from earlier ones of the same name. It is not secret.
     package var id: String { String(sha256(secret).prefix(32)) }

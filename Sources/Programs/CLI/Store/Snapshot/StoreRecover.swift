@@ -79,7 +79,8 @@ struct StoreRecover: ParsableCommand {
         var next =
             outcome.isLocalCluster
             ? "martlet up --data-dir \(dataDir)"
-            : "start \(layout.replicas[0].name) with its flags, and add others as to any cluster"
+            : "start \(layout.replicas[0].name) with its flags but for --witness,"
+                + " and add others as to any cluster"
         if DataDirectory(dataDir).isJoinedHost {
             next = "start this server; each other one needs `martlet node remove` or --rejoin"
         }
