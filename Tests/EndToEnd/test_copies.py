@@ -2,12 +2,14 @@
 
 import contextlib
 import pathlib
+import re
 import shutil
 import tempfile
 import unittest
 
 from cluster import MARTLET, Cluster, run, wait_for
 from hosts import Lan
+from test_backup_volumes import CLAIM, WRITER
 
 API, POOL = "192.0.2.100", "192.0.2.112/30"
 PROCESS = "--runtime", "process"
@@ -30,7 +32,11 @@ class BesideTheOriginal(unittest.TestCase):
         cls.s1.kubectl("create", "cronjob", "bills", "--image=none", "--schedule=0 0 29 2 *")
         cls.s1.kubectl("create", "service", "loadbalancer", "web", "--tcp=81")
         wait_for("an address", lambda: cls.s1.get("service", "web")["status"]["loadBalancer"])
-        cls.s1.run("martlet", "backup", "save", "file")
+        cls.s1.create("PersistentVolumeClaim", "data", CLAIM)
+        cls.s1.create("Pod", "db", {"nodeSelector": {"kubernetes.io/hostname": "a1"}, **WRITER})
+        wait_for("rows", lambda: cls.s1.kubectl("logs", "db").out)
+        cls.s1.run("martlet", "backup", "save", "file", "--with-volumes")
+        cls.s1.kubectl("delete", "pod/db", "pvc/data", "--now")
         cls.restore = "server", "--cluster-init", "--restore", str(cls.s1.home / "file")
 
     def refused(self, machine, cause, *arguments):
@@ -63,6 +69,10 @@ class BesideTheOriginal(unittest.TestCase):
         path.write_text(path.read_text().replace(f'"{self.a1.address}"', f'"{clone.address}"'))
         self.refused(clone, "is a clone of a1", "agent")
         self.assertIsNone(self.a1.process.poll())
+        self.a1.stop()
+        self.a1.move("192.0.2.50")
+        self.a1.start().ready()
+        wait_for("the move", lambda: self.a1.address in str(self.s1.get("node", "a1")["status"]))
 
     def test_3_a_copy_is_a_cluster_of_its_own(self):
         copy = self.lan.add("copy").start(*self.restore, "--as-copy").ready()
@@ -86,7 +96,12 @@ class BesideTheOriginal(unittest.TestCase):
         self.a1.stop()
         self.refused(self.a1, "restored with --as-copy",
                      "agent", "--rejoin", "--server", copy.url, "--token", copy.token())
-        self.lan.add("helper").join("agent", copy, "--node-name=a1", *PROCESS).ready().stop()
+        other = self.lan.add("other").join("agent", copy, "--node-name=a1", *PROCESS).ready()
+        self.addCleanup(other.stop)
+        copy.create("Pod", "db", WRITER)
+        wait_for("the saved row and a new one", lambda: [
+            path.read_text() for path in other.data.glob("node/storage/pvc-*/rows")
+        ] == ["row\nrow\n"])
 
     def test_4_a_witness_and_its_backup_become_servers(self):
         witness = self.witness
@@ -134,11 +149,19 @@ class Newest(unittest.TestCase):
 
         with self.running() as cluster:
             first = f"--restore={save(cluster, 'first', 2203)}", f"--backup-identity={key}"
+            beside = self.folder / "beside"
+            self.assertIn("--as-copy", run(
+                [MARTLET, "up", *first, f"--data-dir={beside}", f"--api-port={cluster.api_port}",
+                 f"--store-port={cluster.store_port}"], check=False).err)
+            self.assertFalse((beside / "cluster.json").exists())
         with self.running(*first) as cluster:
             save(cluster, "abandoned", 2202)
         with self.running(*first) as cluster:
             save(cluster, "early", 2201)
             save(cluster, "late", 2001)
+        # Release 0.4 put no revision in a name.
+        for path in list(remote.iterdir()):
+            path.rename(remote / re.sub(r"\.r\d+", "", path.name))
         with self.running(f"--restore=:local:{remote}", first[1], "--as-copy") as cluster:
             self.assertIn("a clock was wrong", self.output)
             names = cluster.kubectl("get", "configmaps").out

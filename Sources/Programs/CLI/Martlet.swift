@@ -15,7 +15,7 @@ public struct Martlet: AsyncParsableCommand {
             ListCommand.self, DeleteCommand.self,
             UpCommand.self, ServerCommand.self, AgentCommand.self, StoreCommand.self,
             DumpCommand.self,
-            ConfigCommand.self, TokenCommand.self, NodeCommand.self,
+            ConfigCommand.self, TokenCommand.self, NodeCommand.self, VolumeCommand.self,
             BackupCommand.self, CertificateCommand.self, SupportBundleCommand.self,
             PluginsCommand.self, NetworkCommand.self,
             ImageCommand.self, CheckCommand.self, ResetCommand.self,

@@ -91,8 +91,13 @@ package struct AgentProcess {
         let agent = try NodeAgent(configuration, store: store, runtime: runtime)
         await membership?.whenRemoved { await agent.leaveCluster() }
         let copier = VolumeCopier(directory, node: node, runtime: runtime) { agent.currentPods }
+        let stager = VolumeStager(directory, node: node)
+        let handler = VolumeTransfer.Sender(
+            copier,
+            next: stager.handler(before: CloneGuard.Answer(joined, next: agent.tunnelHandler)))
         await withTaskGroup(of: Void.self) { tasks in
             tasks.addTask { await copier.recover() }
+            tasks.addTask { await stager.run() }
             tasks.addTask { await agent.run() }
             tasks.addTask {
                 await shared.follow(store, log: log) { agent.setVolumeTrash(seconds: $0) }
@@ -101,9 +106,7 @@ package struct AgentProcess {
             tasks.addTask {
                 let tunnels = TunnelKeeper(node: node, store: store, tls: tls, group: group)
                 await servers.runForEach(following: channel) {
-                    await serve(
-                        $0, tunnels, tls, CloneGuard.Answer(joined, next: agent.tunnelHandler),
-                        copier)
+                    await serve($0, tunnels, tls, handler)
                 }
             }
             tasks.addTask { await reportWhenReady(store, runtime) }
@@ -258,9 +261,8 @@ package struct AgentProcess {
     /// Serves one server's requests until the task is cancelled.
     private func serve(
         _ server: GRPCChannel.Endpoint, _ tunnels: TunnelKeeper, _ tls: TLSClientOptions,
-        _ agent: any HTTPHandler, _ copier: VolumeCopier
+        _ handler: any HTTPHandler
     ) async {
-        let handler = VolumeTransfer.Sender(copier, next: agent)
         await tunnels.serve(server, handler: handler) { [directory, node] in
             guard directory.isJoinedHost else { return }
             await RestoredVolumes.fetch(into: directory, node: node, from: server, tls: tls)

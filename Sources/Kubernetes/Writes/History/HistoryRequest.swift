@@ -23,6 +23,8 @@ public struct HistoryRequest: Sendable {
     public var planner: Planner?
     let query: @Sendable (String) -> String?
 
+    /// What `martlet changes` calls the writes of a `Rewind`.
+    private(set) var undoCommand: String = "undo"
     /// Tells this call's commits from those of others.
     private let id: UInt64
 
@@ -48,7 +50,7 @@ public struct HistoryRequest: Sendable {
     public static func check(method: String, path: String, user: UserInfo) throws(APIError) {
         guard !user.groups.contains(UserInfo.unauthenticatedGroup) else { throw .unauthorized }
         let name = String(path.dropFirst(pathPrefix.count))
-        let isPost: Bool = ["undo", "rewind", "apply", "plan", "parse"].contains(name)
+        let isPost: Bool = ["undo", "rewind", "restore", "apply", "plan", "parse"].contains(name)
         guard method == (isPost ? "POST" : "GET") else { throw .methodNotAllowed() }
         guard
             isPost
@@ -79,6 +81,10 @@ public struct HistoryRequest: Sendable {
         case "changes": return try await changes(try await Past(store))
         case "rewind": return try await rewind()
         case "undo": return try await undo()
+        case "restore":
+            var named: HistoryRequest = self
+            named.undoCommand = "backup restore"
+            return try await named.restore(body)
         case "apply": return try await apply(try Manifests.parse(body))
         case "plan": return try await plan(try Manifests.parse(body))
         case "export": return try await export(try await Past(store))

@@ -33,7 +33,8 @@ final class StagedCommit {
         self.request = request
         var options = WriteOptions(user: request.user, fieldManager: manager)
         options.isDryRun = isDryRun
-        options.session = request.session(manager == HistoryRequest.undoManager ? "undo" : "apply")
+        options.session = request.session(
+            manager == HistoryRequest.undoManager ? request.undoCommand : "apply")
         self.options = options
         session = AdmissionSession(cache: request.pipeline.cache, freshness: .current)
     }

@@ -65,6 +65,15 @@ package struct Outcome: Sendable {
         remainders.append(Remainder(name: name, text: text))
     }
 
+    /// Rewords the hints for a command that has no `--prune`.
+    package mutating func withdrawPruning() {
+        advice = advice.mapValues { _ in "delete it first" }
+        remainders = remainders.map { old in
+            let end: String.Index? = old.text.firstRange(of: "; --prune")?.lowerBound
+            return Remainder(name: old.name, text: String(old.text[..<(end ?? old.text.endIndex)]))
+        }
+    }
+
     static func identity(of fields: [FieldChange]) -> Bytes {
         JSON.array(fields.map { [.string($0.path), $0.before ?? .null, $0.after ?? .null] }).bytes()
     }

@@ -28,6 +28,8 @@ package struct Rewind: Sendable {
     package var excluded: [ObjectName] = []
     /// False if controllers may act between the writes.
     package var isOneCommit: Bool = true
+    /// By claim: the volume that it gets in place of its earlier one. Each must be a subject.
+    package var newVolumes: [ObjectName: NewVolume] = [:]
 
     package init(_ subjects: [Subject] = []) { self.subjects = subjects }
 

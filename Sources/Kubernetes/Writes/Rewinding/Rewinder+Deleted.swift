@@ -160,6 +160,13 @@ extension Rewinder {
             Return(object: target, revision: revision, way: .revive(now), identity: identity))
     }
 
+    /// The pods that have the claim's volume, or may yet get it.
+    func users(of claim: ObjectName) -> [Object] {
+        list(.pod, in: claim.namespace).filter {
+            !$0.hasFinished && $0.claimNames.contains(claim.name)
+        }
+    }
+
     /// A StatefulSet or the next deployment makes an empty claim in place of a deleted one.
     func replaceClaim(_ subject: Subject) {
         guard let then: Object = subject.then, let now: Object = subject.now else { return }
@@ -178,12 +185,7 @@ extension Rewinder {
         guard may("list", ObjectName(.pod, namespace: name.namespace, name: "")) else {
             return outcome.leaveOut(name, "replacing it needs the permission to list pods")
         }
-        let users: [Object] = list(.pod, in: name.namespace).filter { pod in
-            !pod.hasFinished
-                && (pod.spec["volumes"]?.elements ?? []).contains {
-                    $0.path("persistentVolumeClaim", "claimName")?.stringValue == name.name
-                }
-        }
+        let users: [Object] = users(of: name)
         if let pod: Object = users.first(where: { $0.controllerOwner == nil }) {
             return outcome.leaveOut(
                 name, "\(ObjectName(pod)) uses the newer claim; delete that pod first")

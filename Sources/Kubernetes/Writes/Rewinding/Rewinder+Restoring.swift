@@ -8,6 +8,10 @@ import Objects
 /// Restored objects get new UIDs, so tokens that were bound to the old ones stay invalid.
 extension Rewinder {
     private static let trashNote: String = "its data returns if it is still in the node's trash"
+    static let bindingKeys: [String] = [
+        "pv.kubernetes.io/bind-completed", "pv.kubernetes.io/bound-by-controller",
+        "volume.kubernetes.io/selected-node",
+    ]
 
     func writeReturns() {
         for item in returns where !item.object.uid.isEmpty {
@@ -44,7 +48,10 @@ extension Rewinder {
             return outcome.leaveOut(
                 name, "the newer claim's data would be lost; \(Rewind.retainAdvice)")
         }
-        if object.kind == .persistentVolumeClaim, !reattachVolume(&object, at: item.revision) {
+        if let new: NewVolume = rewind.newVolumes[name] {
+            attach(new, to: &object, item)
+        } else if object.kind == .persistentVolumeClaim, !reattachVolume(&object, at: item.revision)
+        {
             guard item.replaced == nil else {
                 return outcome.leaveOut(name, "its earlier volume cannot be restored")
             }
@@ -75,7 +82,7 @@ extension Rewinder {
         }
     }
 
-    private func volume(of claim: Object) -> Object? {
+    func volume(of claim: Object) -> Object? {
         guard claim.kind == .persistentVolumeClaim,
             let name: String = claim.spec["volumeName"]?.stringValue
         else { return nil }
@@ -113,11 +120,7 @@ extension Rewinder {
 
     /// False if the claim does not get a volume back.
     private func reattachVolume(_ claim: inout Object, at revision: Int64) -> Bool {
-        let bindingKeys: [String] = [
-            "pv.kubernetes.io/bind-completed", "pv.kubernetes.io/bound-by-controller",
-            "volume.kubernetes.io/selected-node",
-        ]
-        for key in bindingKeys { claim.setAnnotation(key, nil) }
+        for key in Self.bindingKeys { claim.setAnnotation(key, nil) }
         guard claim.status["phase"] != "Pending" else { return false }
         let name = ObjectName(
             .persistentVolume, namespace: "", name: claim.spec["volumeName"]?.stringValue ?? "")
@@ -172,11 +175,11 @@ extension Rewinder {
         return true
     }
 
-    private static func policy(_ volume: Object) -> String? {
+    static func policy(_ volume: Object) -> String? {
         volume.spec["persistentVolumeReclaimPolicy"]?.stringValue
     }
 
-    private static func goesToTrash(_ volume: Object) -> Bool {
+    static func goesToTrash(_ volume: Object) -> Bool {
         volume.annotation("pv.kubernetes.io/provisioned-by") == "martlet.io/local-path"
             && policy(volume) == "Delete"
     }

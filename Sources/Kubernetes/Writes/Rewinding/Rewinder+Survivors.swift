@@ -31,6 +31,17 @@ extension Rewinder {
             successors[then.uid] = heir.uid
             search(for: then)
         }
+        // What a claim owns outlasts a swap of its volume, and the undo of that swap.
+        for subject in rewind.subjects where subject.name.kind == .persistentVolumeClaim {
+            guard case .replace(let new, let old)? = outcome.write(to: subject.name) else {
+                continue
+            }
+            var isSwap: Bool = rewind.newVolumes[subject.name] != nil
+            if case .action(let end, _) = subject.role { isSwap = end?.uid == old.uid }
+            guard isSwap else { continue }
+            successors[old.uid] = new.uid
+            search(for: old)
+        }
         for subject in removals {
             guard let now: Object = subject.now else { continue }
             removedAt[now.uid] = subject.revision

@@ -102,6 +102,7 @@ final class Rewinder {
             refusedDefinitions.insert(subject.name)
             return outcome.leaveOut(subject.name, "it is excluded")
         }
+        if rewind.newVolumes[subject.name] != nil { return swapVolume(of: subject) }
         switch subject.role {
         case .state: considerState(subject)
         case .action(let end, let deletes): considerAction(subject, end: end, deletes: deletes)

@@ -2,6 +2,7 @@ package import Basics
 import Documents
 import Kinds
 package import Objects
+import Views
 
 /// One name in the scope of an undo: what it held then, what it holds now, and how that came.
 ///
@@ -108,6 +109,11 @@ extension Object {
     var isStorage: Bool { kind == .persistentVolumeClaim || kind == .persistentVolume }
     /// Deleting it deletes what it contains or stands for.
     var holdsData: Bool { isStorage || kind == .namespace || kind == .customResourceDefinition }
+
+    /// The claims that a pod names.
+    package var claimNames: [String] {
+        CoreV1.Pod(self).spec.volumes.compactMap { $0.persistentVolumeClaim.ifPresent?.claimName }
+    }
 
     var hasFinished: Bool {
         if kind == .pod { return status["phase"] == "Succeeded" || status["phase"] == "Failed" }

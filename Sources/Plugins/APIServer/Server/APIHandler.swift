@@ -1,5 +1,6 @@
 import Basics
 import HTTP
+import History
 import Identity
 import NIOCore
 
@@ -77,6 +78,12 @@ private final class BodyCollector: HTTPRequestReceiver {
 
     private func check(length: Int) {
         guard length > Limits.apiBodyBytesMax else { return }
+        if request.head.path == HistoryRequest.restorePath,
+            length <= HistoryRequest.restoreBytesMax,
+            request.head.peer?.organizations.contains(UserInfo.mastersGroup) == true
+        {
+            return
+        }
         (request.body, request.isTooLarge) = ([], true)
         receiveEnd()
     }

@@ -127,13 +127,19 @@ package struct LocalStorage: Sendable {
         guard Self.provisionedNode(volume) != nil, try folder.directory(of: volume) != nil else {
             return ClaimedVolume(path: path, origin: folder.holds(path) ? .provisioned : .local)
         }
+        guard try !isHeld(volume, from: pod) else {
+            throw failure(volume, "waits for the pods of the claim's earlier volume to stop")
+        }
         if !Files.isDirectory(path) {
             guard Self.isUnused(volume, before: pod) else {
+                let claim: String = CoreV1.PersistentVolume(volume).spec.claimRef.name
                 throw failure(
                     volume,
-                    "has lost its directory \(path); put the data back, or create the directory "
-                        + "to start with an empty volume. After a restore, first see whether "
-                        + "`martlet status` on the restored server names a copy that waits")
+                    "has lost its directory \(path); put the data back with `martlet backup "
+                        + "restore BACKUP --claim \(pod.namespace)/\(claim)`, or create the "
+                        + "directory to start with an empty volume. After a restore of the "
+                        + "cluster, first see whether `martlet status` on the restored server "
+                        + "names a copy that waits")
             }
             try Files.makeDirectories(directory)
             // It appears with its mode, also if the agent is killed here.
@@ -147,14 +153,30 @@ package struct LocalStorage: Sendable {
         return ClaimedVolume(path: path, origin: .provisioned)
     }
 
-    /// Where a volume's directory belongs. One that is in the trash is moved back. Blocking.
+    /// Whether a pod that had the claim's earlier volume still has any claim on this node. It may
+    /// share the others with its successor. Blocking.
+    private func isHeld(_ volume: Object, from pod: Object) throws -> Bool {
+        let earlier = volume.annotation("martlet.io/after-pods")?.split(separator: ",") ?? []
+        return try earlier.contains { uid in
+            let links: String = host.pod(String(uid)).volumes
+            return try uid == pod.uid
+                || Files.entriesIfPresent(links).contains {
+                    Files.linkTarget("\(links)/\($0)") != nil
+                }
+        }
+    }
+
+    /// Where a volume's directory belongs. One that is staged or in the trash is moved there.
+    /// Blocking.
     func findDirectory(of volume: Object) throws(FileError) -> String {
         let spec: CoreV1.PersistentVolumeSpec = CoreV1.PersistentVolume(volume).spec
         guard Self.provisionedNode(volume) != nil, let path = try folder.directory(of: volume)
         else {
             return spec.local.exists ? spec.local.path : spec.hostPath.path
         }
-        if try !Files.isPresent(path) { _ = try folder.trash.restore(path) }
+        if try !Files.isPresent(path), try !StagedVolumes(storage: directory).adopt(path) {
+            _ = try folder.trash.restore(path)
+        }
         return path
     }
 

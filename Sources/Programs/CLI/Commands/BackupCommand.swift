@@ -13,11 +13,11 @@ import Supervisor
 /// `martlet backup`
 struct BackupCommand: ParsableCommand {
     static let configuration = CommandConfiguration(
-        commandName: "backup", abstract: "Save, check and list backups.",
+        commandName: "backup", abstract: "Save, check and list backups, and restore parts of them.",
         discussion: """
-            A backup is one file with the store, the keys and the remembered settings. Restore it \
-            with `martlet up --restore` or `martlet server --cluster-init --restore`.
-            """, subcommands: [Save.self, Verify.self, List.self])
+            A backup is one file with the store, the keys and the remembered settings. Restore all \
+            of it with `martlet up --restore` or `martlet server --cluster-init --restore`.
+            """, subcommands: [Save.self, Verify.self, List.self, RestorePart.self, Extract.self])
 
     struct Save: AsyncParsableCommand {
         static let configuration = CommandConfiguration(

@@ -1,5 +1,7 @@
 import ArgumentParser
 import Joining
+import Recovery
+import Settings
 
 /// `martlet node`
 struct NodeCommand: ParsableCommand {
@@ -13,7 +15,8 @@ struct NodeCommand: ParsableCommand {
             discussion: """
                 Removes its store replica and its Node, revokes its node certificates, and frees \
                 its name and pod range. Drain it first, and run `martlet reset` on it afterwards. \
-                With --rejoin it can come back with its volumes.
+                With --rejoin it can come back with its volumes. Names the claims whose data \
+                stays on it.
                 """)
 
         @OptionGroup var directory: ServerDirectoryFlags
@@ -23,8 +26,24 @@ struct NodeCommand: ParsableCommand {
 
         func run() async throws {
             try await reportingErrors {
-                try await directory.open().removeHost(name)
+                let administration: HostAdministration = try directory.open()
+                // A server that removes itself cannot ask afterwards.
+                let warnings: [String] = await strandedClaims()
+                try await administration.removeHost(name)
                 print("node \(name) removed")
+                for line in warnings { print("warning: " + ChangeText.printable(line)) }
+            }
+        }
+
+        private func strandedClaims() async -> [String] {
+            do {
+                let listing = try await VolumeListing(DataDirectory(directory.dataDir))
+                return listing.claims(on: name).map {
+                    "the data of claim \($0) is on \(name), so no pod can use it; rejoin that host,"
+                        + " or run `martlet backup restore BACKUP --claim \($0)`"
+                }
+            } catch {
+                return ["cannot tell which claims it strands (\(error)); see `martlet volume list`"]
             }
         }
     }

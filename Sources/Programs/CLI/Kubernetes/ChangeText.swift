@@ -63,6 +63,23 @@ enum ChangeText {
         (result["notes"]?.elements ?? []).map { "note: " + text($0) }
     }
 
+    /// What an undo or a restore writes, and its notes.
+    static func writes(_ result: JSON, tense: String) -> [String] {
+        let changes: [JSON] = result["items"]?.elements ?? []
+        var out: [String] = []
+        let words: [String: String] = [
+            "created": "restored", "deleted": "removed", "replaced": "replaced",
+        ]
+        for change in changes {
+            let word: String? = words[text(change["operation"])]
+            out.append(heading(change, tense + (word ?? "reverted")))
+            if changes.count == 1 || word == nil || word == "replaced" {
+                out += diff(change)
+            }
+        }
+        return out + notes(result)
+    }
+
     static func diff(_ change: JSON) -> [String] {
         var out: [String] = []
         for field in change["fields"]?.elements ?? [] {

@@ -168,17 +168,7 @@ struct UndoCommand: AsyncParsableCommand {
                 out.append(differs ? "what differs is not taken back" : "nothing to undo")
             }
         }
-        let words: [String: String] = [
-            "created": "restored", "deleted": "removed", "replaced": "replaced",
-        ]
-        for change in changes {
-            let word: String? = words[ChangeText.text(change["operation"])]
-            out.append(ChangeText.heading(change, tense + (word ?? "reverted")))
-            if changes.count == 1 || word == nil || word == "replaced" {
-                out += ChangeText.diff(change)
-            }
-        }
-        out += ChangeText.notes(result)
+        out += ChangeText.writes(result, tense: tense)
         if yes || dryRun, !restart, result["restarts"]?.elements.isEmpty == false {
             out.append("note: --restart evicts such pods as part of an undo")
         }

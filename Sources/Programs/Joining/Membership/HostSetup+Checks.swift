@@ -119,7 +119,7 @@ extension HostSetup {
         let request = JoinRequest(host.identity)
         let refusal: String? = try await KnownServers(directory).all.firstAnswer { server in
             do {
-                let _: ClusterDescription = try await withTimeout(milliseconds: 4_000) {
+                let _: ClusterDescription = try await withTimeout(milliseconds: 6_000) {
                     try await server.client(tls).ask(.describe, request)
                 }
                 return nil

@@ -20,7 +20,7 @@ package struct CloneGuard: Sendable {
 
     private static let path: String = "/martlet/host/address"
     /// Two agents take one tunnel from each other many times within this.
-    private static let patienceMilliseconds: UInt64 = 1_500
+    private static let patienceMilliseconds: UInt64 = 3_000
 
     let hosts: HostRegistry
     let tunnels: Tunnels
@@ -72,8 +72,8 @@ package struct CloneGuard: Sendable {
         let own: String = "\(host.address)"
         do {
             guard try await address(of: host) != own else { return }
-            try await store.apply([.put(key: Self.key(host.name), value: Bytes(own.utf8), lease: 0)]
-            )
+            let key: Bytes = Self.key(host.name)
+            try await store.apply([.put(key: key, value: Bytes(own.utf8), lease: 0)])
         } catch {
             log.warning("cannot record the address of \(host.name): \(error)")
         }
@@ -94,7 +94,7 @@ package struct CloneGuard: Sendable {
         let found: Bool? = try? await withTimeout(milliseconds: Self.patienceMilliseconds) {
             while true {
                 let answer: HTTPClientResponse? = try? await tunnels(host.name)?.request(
-                    HTTPClientRequest(method: "GET", target: Self.path), body: [],
+                    HTTPClientRequest(method: "POST", target: Self.path),
                     bodyBytesMax: 4096)
                 if answer?.body == Bytes(address.utf8) { return true }
                 try await Task.sleep(for: .milliseconds(20))

@@ -25,7 +25,7 @@ package enum BackupCatalog {
         /// As in `BackupRank`. Nil without a header, and from a server of release 0.4.
         var line: String?
 
-        fileprivate var rank: BackupRank {
+        var rank: BackupRank {
             let name: BackupName? = location.split { "/:".contains($0) }.last.flatMap {
                 BackupName(String($0))
             }

@@ -1,3 +1,4 @@
+import Backup
 package import Basics
 import Settings
 
@@ -16,6 +17,12 @@ package struct BackupRank: Sendable, Hashable {
 
     package init(line: String, revision: Int64?, time: WallTime) {
         (self.line, self.revision, self.time) = (line, revision, time)
+    }
+
+    init(_ header: BackupFile.Header) {
+        self.init(
+            line: Self.line(of: header.clusterID), revision: header.revision,
+            time: WallTime(milliseconds: header.createdMilliseconds))
     }
 
     /// The name of the line of the store with this id.

@@ -60,11 +60,16 @@ struct BackupUnpacker {
                 try unpack(next, VolumePlace(node: node, name: ""), &result, wants)
             case (.volume(let node, let name), _):
                 let place = VolumePlace(node: node, name: name)
-                guard wants(place) else { continue }
+                guard wants(place) else {
+                    // Skipping takes as long as reading, and would show no progress.
+                    do { while try next() != nil {} } catch is BackupFile.Withdrawal {}
+                    continue
+                }
                 try unpack(next, place, &result) { $0 == place }
             default: continue
             }
         }
+        progress.update(done: reader.progress.total, of: reader.progress.total)
     }
 
     private func unpack(

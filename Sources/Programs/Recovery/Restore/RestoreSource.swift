@@ -87,11 +87,9 @@ struct RestoreSource {
                 if let candidate = BackupCandidate(named: name) { return candidate }
                 throw CommandError("\(error); it may be the newest, so name the backup to restore")
             }
-            let rank = BackupRank(
-                line: BackupRank.line(of: header.clusterID), revision: header.revision,
-                time: WallTime(milliseconds: header.createdMilliseconds))
             return BackupCandidate(
-                name: name, rank: rank, server: header.server, volumeNodes: header.volumeNodes)
+                name: name, rank: BackupRank(header), server: header.server,
+                volumeNodes: header.volumeNodes)
         }
     }
 

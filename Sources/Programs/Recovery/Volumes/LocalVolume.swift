@@ -66,7 +66,10 @@ extension Files {
 
     /// Also if its directory is read-only, which only root may move to another folder.
     static func moveVolume(_ name: String, from folder: String, to target: String) throws {
-        let (old, new): (String, String) = ("\(folder)/\(name)", "\(target)/\(name)")
+        try moveVolume("\(folder)/\(name)", to: "\(target)/\(name)")
+    }
+
+    static func moveVolume(_ old: String, to new: String) throws {
         var status = stat()
         let isReadOnly: Bool =
             unsafe lstat(old, &status) == 0 && status.st_mode & (S_IFMT | S_IWUSR) == S_IFDIR

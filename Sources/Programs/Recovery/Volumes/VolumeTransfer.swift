@@ -7,6 +7,7 @@ import Identity
 import Joining
 import Objects
 import Settings
+import Streams
 
 /// Carries a node's volumes from its agent, through a server, to whoever makes a backup.
 package enum VolumeTransfer {
@@ -43,6 +44,28 @@ package enum VolumeTransfer {
         }
     }
 
+    /// Serves the streams of `VolumeCall`, and passes all else on.
+    struct Calls: HTTPHandler {
+        let next: any HTTPHandler
+        let admits: @Sendable (HTTPRequestHead) -> Bool
+        let serve: @Sendable (StreamRequest) async throws -> Void
+
+        private static let prefix: String = "/streams/\(VolumeCall.route)/"
+
+        func handle(_ head: HTTPRequestHead, _ stream: any HTTPServerStream)
+            -> any HTTPRequestReceiver
+        {
+            guard head.path.hasPrefix(Self.prefix), admits(head) else {
+                return next.handle(head, stream)
+            }
+            return StreamRouter(fallback: next, serve: serve).handle(head, stream)
+        }
+    }
+
+    private static func isFromAdministrator(_ head: HTTPRequestHead) -> Bool {
+        head.peer?.organizations.contains(UserInfo.mastersGroup) == true
+    }
+
     /// In a server, before the API. Volumes hold anything, so only `system:masters` may ask.
     package struct Relay: HTTPHandler {
         private let tunnels: AgentTunnels
@@ -50,14 +73,21 @@ package enum VolumeTransfer {
 
         package init(tunnels: AgentTunnels, next: any HTTPHandler) {
             self.tunnels = tunnels
-            self.next = next
+            self.next = Calls(next: next, admits: isFromAdministrator) { request in
+                let route: [String] = request.route
+                guard route.count > 1, let tunnel = await tunnels.open(to: route[1]) else {
+                    throw StreamRefusal(503, "its agent is not connected")
+                }
+                let agent: ByteStream = try await tunnel.openStream(route.joined(separator: "/"))
+                    .stream
+                await request.accept().splice(to: agent)
+            }
         }
 
         package func handle(
             _ head: HTTPRequestHead, _ stream: any HTTPServerStream
         ) -> any HTTPRequestReceiver {
-            guard head.path.hasPrefix(prefix),
-                head.peer?.organizations.contains(UserInfo.mastersGroup) == true
+            guard head.path.hasPrefix(prefix), isFromAdministrator(head)
             else { return next.handle(head, stream) }
             return AsyncHTTPHandler(bodyBytesMax: 0) { _, writer in
                 guard let tunnel = await tunnels.open(to: String(head.path.dropFirst(prefix.count)))
@@ -83,16 +113,19 @@ package enum VolumeTransfer {
         guard NameRules.dnsSubdomain(node).isEmpty else {
             throw CommandError("no node has this name")
         }
-        let connection: HTTPClientConnection
-        if directory.isJoinedHost {
-            let admin = try HostAdministration(directory)
-            connection = try VolumeStream.connect(to: admin.server.endpoint, tls: admin.tls)
-        } else {
-            connection = try blockOn {
+        let connection: HTTPClientConnection = try connect(through: directory)
+        let body = try VolumeStream.open("\(prefix)\(node)?\(query(mode))", on: connection)
+        return try VolumeFrames.events(in: body, mode: mode)
+    }
+
+    /// As an administrator, to a server of this data directory. Blocks.
+    static func connect(through directory: DataDirectory) throws -> HTTPClientConnection {
+        guard directory.isJoinedHost else {
+            return try blockOn {
                 try await AdminClient(directory, user: "kubernetes-admin").connection
             }
         }
-        let body = try VolumeStream.open("\(prefix)\(node)?\(query(mode))", on: connection)
-        return try VolumeFrames.events(in: body, mode: mode)
+        let admin = try HostAdministration(directory)
+        return try VolumeStream.connect(to: admin.server.endpoint, tls: admin.tls)
     }
 }

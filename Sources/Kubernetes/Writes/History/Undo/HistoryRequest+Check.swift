@@ -97,7 +97,12 @@ extension HistoryRequest {
                     + "\(text(item, "namespace")) does not get all its pods ready"
                     + (reasons.first?.stringValue.map { ": " + $0 } ?? ""))
         }
+        // The trial takes a replaced claim for a deleted one, but its data is never just dropped.
+        let replaced: [String] = commit.changes
+            .filter { $0.after?.kind == .persistentVolumeClaim && $0.after?.uid != $0.before?.uid }
+            .compactMap(\.before?.uid)
         let warnings: [JSON] = try await readable(report["warnings"]?.elements ?? [])
+            .filter { !replaced.contains(text($0, "uid")) }
         for message in warnings.compactMap({ $0["message"] }) + (report["notes"]?.elements ?? []) {
             findings.notes.append("in a trial run, \(message.stringValue ?? "")")
         }

@@ -18,7 +18,9 @@ final class StateReader {
     let past: Past
     let access: ReadAccess
     let kinds: PastKinds
-    private(set) var rewind: Rewind = Rewind()
+    var rewind: Rewind = Rewind()
+    /// In a restore: the backup's objects, which stand for every earlier revision.
+    var saved: [ObjectName: Object]?
     /// What could not be read.
     var omissions: [String] = []
     var notes: [String] = []
@@ -230,6 +232,7 @@ final class StateReader {
     {
         switch question {
         case .object(let name, let revision):
+            if let saved, revision != nil { return .objects(saved[name].map { [$0] } ?? []) }
             let found: Object? = try await object(name, at: revision ?? past.newest)
             return .objects(found.map { [$0] } ?? [])
         case .list(let kind, let namespace):

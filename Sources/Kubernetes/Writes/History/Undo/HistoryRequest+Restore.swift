@@ -1,0 +1,64 @@
+import Basics
+import Documents
+import Identity
+import Kinds
+import Objects
+import Rewinding
+import Store
+
+extension HistoryRequest {
+    /// The one call whose body holds a whole namespace, and the limit on that body.
+    public static let restorePath: String = pathPrefix + "restore"
+    public static let restoreBytesMax: Int = SizeBudget.undo.bytes
+
+    /// Rewinds a claim or a namespace to objects from a backup, and gives claims the volumes that
+    /// are staged for them. See docs/internals/formats/staged-volumes.md.
+    func restore(_ body: Bytes) async throws(APIError) -> JSON {
+        guard user.groups.contains(UserInfo.mastersGroup) else {
+            throw .forbidden("only \(UserInfo.mastersGroup) may restore from a backup")
+        }
+        let saved = try SavedPart(body)
+        for _ in 0..<StagedCommit.attemptsMax {
+            let reader = try StateReader(self, try await Past(store))
+            let nodes: JSON = try await reader.add(saved)
+            var outcome: Outcome = try await reader.decide()
+            outcome.withdrawPruning()
+            let claims: Set<ObjectName> = Set(reader.rewind.newVolumes.keys)
+            for claim in claims where outcome.write(to: claim) == nil {
+                let reason: String? = outcome.remainders.first { $0.name == claim }?.text
+                throw Self.refusal("\(claim) \(reason ?? "cannot be restored")")
+            }
+            guard var result: JSON = try await perform(outcome, reader, advice: nil) else {
+                continue
+            }
+            var bare: [JSON] = []
+            for case .delete(let pod) in outcome.writes
+            where pod.kind == .pod && pod.controllerOwner == nil && !pod.isBeingDeleted {
+                bare.append(["name": .string(pod.name), "uid": .string(pod.uid)])
+            }
+            (result["nodes"], result["barePods"]) = (nodes, .array(bare))
+            if let revision: Int64 = result["revision"]?.intValue, !claims.isEmpty {
+                let late = try await latePods(using: claims, at: revision, outcome, reader.past)
+                result["latePods"] = .array(late.map { .string($0.name) })
+            }
+            return result
+        }
+        throw StagedCommit.contended
+    }
+
+    /// The pods that appeared between the decision and its commit, and may have an old volume.
+    private func latePods(
+        using claims: Set<ObjectName>, at revision: Int64, _ outcome: Outcome, _ past: Past
+    ) async throws(APIError) -> [Object] {
+        let names: Set<String> = Set(claims.map(\.name))
+        var found: [Object] = []
+        let pods = ResourceKind.pod.prefix(namespace: claims.first?.namespace)
+        try await scan(pods, past, at: revision) { stored in
+            guard stored.createRevision > past.newest, let pod = try? Past.decode(stored, .pod),
+                outcome.write(to: ObjectName(pod)) == nil, !names.isDisjoint(with: pod.claimNames)
+            else { return }
+            found.append(pod)
+        }
+        return found
+    }
+}

@@ -1,0 +1,98 @@
+import Documents
+import Kinds
+import Objects
+import Rewinding
+import Views
+
+/// The scope of a restore, whose earlier state is a backup's instead of the history's.
+extension StateReader {
+    /// Returns the nodes of the new volumes, by the names of the saved claims.
+    func add(_ part: SavedPart) async throws(APIError) -> JSON {
+        let restore: PartRestore = part.restore
+        try await requirePlace(for: restore)
+        var taken: [Object] = part.objects.filter(restore.takes)
+        if restore.isCopy, taken.contains(where: { HelmRecord($0) != nil }) {
+            taken.removeAll { HelmRecord($0) != nil }
+            omissions.append("Helm's records are left out: they name the original's objects")
+        }
+        if restore.isCopy, taken.contains(where: { $0.kind == .cronJob }) {
+            notes.append("the CronJobs of the copy are suspended")
+        }
+        omissions += part.unknown.map { "\($0) is left out: its kind is not served" }
+        let then: [Object] = taken.map(restore.renamed)
+        saved = Dictionary((part.objects + then).map { (ObjectName($0), $0) }) { $1 }
+        let nodes: JSON = try await placeVolumes(of: part)
+        var names: [ObjectName] = then.map { ObjectName($0) }
+        for kind in Kinds.all
+        where restore.target.kind == .namespace && kind.isNamespaced && Rewind.covers(kind) {
+            names += try await past.objects(kind, in: restore.target.name, where: restore.takes)
+                .map { ObjectName($0) }
+        }
+        let releases: Set<String> = Set(then.compactMap { HelmRecord($0)?.release })
+        for name in names where takes(name) {
+            var subject: Subject = restore.subject(
+                name, then: saved?[name], now: try await object(name, at: past.newest),
+                at: past.newest)
+            guard subject.mayNeedRewind || rewind.newVolumes[name] != nil else { continue }
+            if subject.then == nil, let record = subject.now.flatMap({ HelmRecord($0) }) {
+                subject.supersedesRelease = releases.contains(record.release)
+            }
+            try await add(subject)
+        }
+        return nodes
+    }
+
+    private func requirePlace(for restore: PartRestore) async throws(APIError) {
+        let target: ObjectName = restore.target
+        let home = ObjectName(.namespace, namespace: "", name: target.home)
+        let found: Object? = try await object(home, at: past.newest)
+        if found?.isBeingDeleted == true {
+            throw HistoryRequest.refusal("\(home) is being deleted; restore it once it is gone")
+        }
+        if found == nil, target != home {
+            throw HistoryRequest.refusal(
+                "\(home) does not exist; create it, or restore it with --namespace")
+        }
+        if restore.isCopy, try await object(target, at: past.newest) != nil {
+            throw HistoryRequest.refusal("\(target) exists already; --as takes a new name")
+        }
+    }
+
+    private func placeVolumes(of part: SavedPart) async throws(APIError) -> JSON {
+        let home: String = part.restore.target.home
+        let nodes: [Object] = try await past.objects(.node, in: "")
+        let bound: [Object] = try await past.objects(.persistentVolume, in: "").filter {
+            let volume = CoreV1.PersistentVolume($0)
+            return volume.spec.claimRef.namespace == home && volume.status.phase == "Bound"
+        }
+        let pods: [Object] = try await past.objects(.pod, in: home)
+        var placement = VolumePlacement(
+            nodes: nodes, volumes: bound, pods: pods + part.objects.filter { $0.kind == .pod })
+        var chosen: JSON = [:]
+        for (name, volume) in part.volumes.sorted(by: { $0.key < $1.key }) {
+            let source = ObjectName(
+                .persistentVolumeClaim, namespace: part.restore.source.home, name: name)
+            guard let claim: Object = saved?[source], part.restore.takes(claim) else {
+                throw .badRequest("the part lacks \(source)")
+            }
+            let target = ObjectName(part.restore.renamed(claim))
+            let oldName: String = CoreV1.PersistentVolumeClaim(claim).spec.volumeName
+            let old: Object? = saved?[ObjectName(.persistentVolume, namespace: "", name: oldName)]
+            let policy: String =
+                old.map { CoreV1.PersistentVolume($0).spec.persistentVolumeReclaimPolicy }
+                ?? "Delete"
+            let node: Object? =
+                volume.node == nil
+                ? placement.place(target.name, earlier: old.flatMap(NewVolume.node(of:)))
+                : nodes.first { $0.name == volume.node }
+            guard let node, let new = NewVolume(name: volume.name, on: node, policy: policy) else {
+                throw HistoryRequest.refusal(
+                    "no node can take \(target): it must be Ready and schedulable, and suit the "
+                        + "node selector and the tolerations of the claim's pod")
+            }
+            rewind.newVolumes[target] = new
+            chosen[name] = .string(node.name)
+        }
+        return chosen
+    }
+}

@@ -1,0 +1,88 @@
+import Documents
+import Kinds
+package import Objects
+import Views
+
+/// Turns a claim or a namespace from a backup into the subjects of a `Rewind`.
+package struct PartRestore: Sendable {
+    private static let revisionKey: String = "deployment.kubernetes.io/revision"
+
+    /// The claim or namespace in the backup, and the name that it gets.
+    package let source: ObjectName
+    package let target: ObjectName
+
+    package init(_ source: ObjectName, as target: ObjectName) {
+        (self.source, self.target) = (source, target)
+    }
+
+    package var isCopy: Bool { source != target }
+
+    /// Whether a saved object belongs to the part. A cluster publishes its own CA.
+    package func takes(_ saved: Object) -> Bool {
+        let name = ObjectName(saved)
+        guard source.kind == .namespace else { return name == source }
+        return name.home == source.name && Rewind.covers(name.kind)
+            && (name.kind != .configMap || name.name != "kube-root-ca.crt")
+    }
+
+    /// An object of the part under its new name. A copy shares no volume or address with the
+    /// original, and runs no CronJob.
+    package func renamed(_ saved: Object) -> Object {
+        guard isCopy else { return saved }
+        var object: Object = saved
+        if source.kind != .namespace {
+            // Its owners, and the tools that go by labels, know only the original.
+            object.metadata = ["name": .string(target.name)]
+        }
+        object.metadata[saved.kind == .namespace ? "name" : "namespace"] = .string(target.home)
+        object.setAnnotation(FieldChange.lastAppliedKey, nil)
+        switch saved.kind {
+        case .namespace: object.setLabel("kubernetes.io/metadata.name", target.name)
+        case .persistentVolumeClaim:
+            object.spec["volumeName"] = nil
+            object.status = ["phase": "Pending"]
+        case .cronJob: object.spec["suspend"] = true
+        case .service:
+            let isHeadless: Bool = CoreV1.Service(saved).spec.clusterIP == "None"
+            let shared: [String] = ["healthCheckNodePort", "loadBalancerIP", "externalIPs"]
+            for key in shared + (isHeadless ? [] : ["clusterIP", "clusterIPs"]) {
+                object.spec[key] = nil
+            }
+            object.spec.updateEach("ports") { $0["nodePort"] = nil }
+        case .roleBinding:
+            object.json.updateEach("subjects") {
+                if $0["namespace"] == .string(source.name) {
+                    $0["namespace"] = .string(target.name)
+                }
+            }
+        default: break
+        }
+        return object
+    }
+
+    /// `then` is already renamed. A backup does not tell who changed what since, so the whole
+    /// difference goes back, but for the objects that controllers keep.
+    package func subject(_ name: ObjectName, then: Object?, now: Object?, at revision: Int64)
+        -> Subject
+    {
+        let role: Subject.Role = source.kind == .namespace ? .state : .version
+        var subject = Subject(name, role, then: then, at: revision, now: now)
+        guard var before: Object = then, let now, !Self.isKeptByController(now) else {
+            return subject
+        }
+        if now.kind == .deployment {
+            before.setAnnotation(Self.revisionKey, now.annotation(Self.revisionKey))
+        }
+        subject.edits = [Subject.Edit(before: before, after: now)]
+        return subject
+    }
+
+    private static func isKeptByController(_ object: Object) -> Bool {
+        switch object.kind {
+        case .pod, .persistentVolumeClaim, .resourceClaim: true
+        case .endpoints: object.label("endpoints.kubernetes.io/managed-by") != nil
+        case .secret where CoreV1.Secret(object).type == "kubernetes.io/service-account-token": true
+        default: object.controllerOwner != nil
+        }
+    }
+}

@@ -1,0 +1,44 @@
+import Basics
+import Documents
+import Kinds
+import Objects
+
+/// Gives claims new volumes. A claim cannot change its volume, so it is replaced, and its pods are
+/// deleted. That releases the old volume, which its node moves to the trash.
+extension Rewinder {
+    func swapVolume(of subject: Subject) {
+        guard var claim: Object = subject.then else { return }
+        guard let now: Object = subject.now else { return bringBack(subject) }
+        guard now.controllerOwner?.kind != "Pod" else {
+            return outcome.leaveOut(subject.name, "it ends with its pod; --as restores a copy")
+        }
+        if subject.isNamed { claim.metadata = now.metadata }
+        claim.spec["resources"] = now.spec["resources"]
+        let way: Return.Way = .replace(now, users: users(of: subject.name))
+        returns.append(
+            Return(
+                object: claim, revision: subject.revision, way: way, identity: Bytes(now.uid.utf8)))
+    }
+
+    /// Writes the volume, and has the claim name it.
+    func attach(_ new: NewVolume, to claim: inout Object, _ item: Return) {
+        var pods: [Object] = []
+        if case .replace(_, let users) = item.way { pods = users }
+        let old: Object? = item.replaced.flatMap(volume(of:))
+        var made: Object = new.object(for: claim, replacing: old, after: pods)
+        made.metadata["uid"] = .string(Names.uid(using: &random))
+        outcome.add(.create(made), identity: Bytes(new.node.name.utf8))
+        claim.spec["volumeName"] = .string(new.name)
+        for key in Self.bindingKeys { claim.setAnnotation(key, nil) }
+        if let old { outcome.notes.append("the data that \(ObjectName(claim)) had \(fate(old))") }
+    }
+
+    private func fate(_ volume: Object) -> String {
+        guard Self.goesToTrash(volume), let node: String = NewVolume.node(of: volume) else {
+            return "stays in the retained \(ObjectName(volume))"
+        }
+        return object(ObjectName(.node, namespace: "", name: node)) == nil
+            ? "stays on the removed node \(node), as \(ObjectName(volume))"
+            : "goes to the trash of \(node)"
+    }
+}

@@ -1,0 +1,177 @@
+import ArgumentParser
+import Backup
+import Basics
+import Documents
+import Host
+import Recovery
+import Settings
+import Supervisor
+
+/// The backups that a part is taken from.
+struct PartSourceFlags: ParsableArguments {
+    @Argument(help: "A backup, or a folder or rclone remote that holds some.")
+    var source: String
+
+    @Option(help: "Take nothing later than this time (UTC), such as 2026-11-22T20:47:39Z.")
+    var toTime: String?
+
+    @Option(help: ArgumentHelp("The key that decrypts the backup.", valueName: "file"))
+    var backupIdentity: String?
+
+    func validate() throws {
+        if let toTime, WallTime(written: toTime) == nil {
+            throw ValidationError("--to-time is a time as 2026-11-22T20:47:39.5Z, not \(toTime)")
+        }
+    }
+
+    var request: RestoreRequest {
+        var request = RestoreRequest(source: source)
+        request.time = toTime.flatMap { WallTime(written: $0) }
+        request.identityPath = backupIdentity
+        return request
+    }
+}
+
+extension BackupCommand {
+    private static func part(_ text: String, of flag: String, isClaim: Bool) throws -> PartName {
+        guard let name = PartName(text), (name.claim != nil) == isClaim else {
+            let form: String = isClaim ? "a claim as NAMESPACE/NAME" : "a valid namespace"
+            throw ValidationError("\(flag) must name \(form), not \"\(text)\"")
+        }
+        return name
+    }
+
+    struct RestorePart: AsyncParsableCommand {
+        static let configuration = CommandConfiguration(
+            commandName: "restore",
+            abstract: "Restore a claim or a namespace into the running cluster.",
+            discussion: """
+                Shows what will change, and asks. The data is copied while the pods run. Then one \
+                commit writes the objects, swaps the volumes and restarts their pods. The data \
+                that is replaced goes to its node's trash. Exits with 3 if the commit is stored \
+                but something remains to be done.
+                """)
+
+        @OptionGroup var source: PartSourceFlags
+        @Option(help: ArgumentHelp("The claim to restore.", valueName: "namespace/name"))
+        var claim: String?
+        @Option(name: .shortAndLong, help: "The namespace to restore, with its volumes.")
+        var namespace: String?
+        @Option(
+            name: .customLong("as"),
+            help: ArgumentHelp("Restore a copy under this new name.", valueName: "name"))
+        var newName: String?
+        @Flag(help: "With --namespace: restore the objects alone.") var withoutVolumes: Bool = false
+        @Flag(help: "Only show what would change.") var dryRun: Bool = false
+        @Flag(name: .shortAndLong, help: "Do not ask.") var yes: Bool = false
+        @OptionGroup var place: AnyDirectoryFlags
+
+        func validate() throws { _ = try names() }
+
+        private func names() throws -> (saved: PartName, target: PartName) {
+            guard let text: String = claim ?? namespace, claim == nil || namespace == nil else {
+                throw ValidationError("give exactly one of --claim and --namespace")
+            }
+            let isClaim: Bool = claim != nil
+            if isClaim, withoutVolumes {
+                throw ValidationError("--without-volumes goes with --namespace")
+            }
+            let saved = try part(text, of: isClaim ? "--claim" : "--namespace", isClaim: isClaim)
+            guard let newName else { return (saved, saved) }
+            let home: String = isClaim && !newName.contains("/") ? saved.namespace + "/" : ""
+            let target: PartName = try part(home + newName, of: "--as", isClaim: isClaim)
+            guard target != saved else { throw ValidationError("--as takes a new name") }
+            return (saved, target)
+        }
+
+        func run() async throws {
+            try await reportingErrors {
+                _ = try BackupMaker(place.directory)
+                try await onThread {
+                    let scratch = try PartScratch(
+                        place.directory.path + "/restoring-part", command: "martlet backup restore")
+                    defer { scratch.remove() }
+                    try restore(scratch)
+                }
+            }
+        }
+
+        private func restore(_ scratch: PartScratch) throws {
+            let (saved, target) = try names()
+            var request: RestoreRequest = source.request
+            request.skipsVolumes = withoutVolumes
+            let recovery = try PartRecovery(
+                saved, as: target, from: request, into: place.directory, scratch: scratch)
+            defer { recovery.discard() }
+            var preview: JSON = try recovery.preview(checks: true)
+            for line in recovery.lines { say(ChangeText.printable(line)) }
+            show(preview, in: target.namespace)
+            guard preview["items"] != [] else { return say("nothing to restore") }
+            if dryRun { return }
+            if !yes { try requireConfirmation() }
+            do { try recovery.stage() } catch {
+                throw CommandError("nothing was changed: \(CommandError(wrapping: error).message)")
+            }
+            // A long copy is not thrown away because a pod was replaced meanwhile.
+            if !yes, try recovery.preview(checks: false)["plan"] != preview["plan"] {
+                say("the cluster has changed since the preview")
+                preview = try recovery.preview(checks: true)
+                show(preview, in: target.namespace)
+                try requireConfirmation()
+            }
+            let result: JSON = try recovery.commit(plan: yes ? nil : preview["plan"]?.stringValue)
+            say("\(counted(result["items"]?.elements.count ?? 0, "object")) written")
+            if let revision: Int64 = result["revision"]?.intValue {
+                let first: String =
+                    result["barePods"] == [] ? "" : "; delete the pods without a controller first"
+                say("`martlet undo --change \(revision) --prune` takes this back" + first)
+            }
+            recovery.release(after: result)
+            guard recovery.problems.isEmpty else {
+                let text: String = ChangeText.printable(recovery.problems.joined(separator: "; "))
+                throw CommandError("\(target) is restored in part: \(text)", exitCode: 3)
+            }
+            let isWhole: Bool = result["leftOut"] == 0 && !recovery.hasNotes
+            say("restored \(target)" + (isWhole ? "" : ", but for what the notes name"))
+        }
+
+        private func show(_ preview: JSON, in namespace: String) {
+            for line in ChangeText.writes(preview, tense: "will be ") { say(line) }
+            for name in (preview["barePods"]?.elements ?? []).map({ ChangeText.text($0["name"]) }) {
+                say(
+                    "note: pod/\(name) has no controller; if this command ends before it is back,"
+                        + " run `martlet undo pod/\(name) -n \(namespace)`")
+            }
+        }
+    }
+
+    struct Extract: AsyncParsableCommand {
+        static let configuration = CommandConfiguration(
+            abstract: "Write the files of a claim in a backup to a folder.",
+            discussion: """
+                Needs no cluster. The files keep their owners only if root runs it. Exits with 3 \
+                if this host refused some files or attributes.
+                """)
+
+        @OptionGroup var source: PartSourceFlags
+        @Option(help: ArgumentHelp("The claim whose files to write.", valueName: "namespace/name"))
+        var claim: String
+        @Option(help: ArgumentHelp("A new or empty folder.", valueName: "folder")) var to: String
+
+        func validate() throws {
+            _ = try part(claim, of: "--claim", isClaim: true)
+            if to.isEmpty { throw ValidationError("--to must name a folder") }
+        }
+
+        func run() async throws {
+            try await reportingErrors {
+                let name: PartName = try part(claim, of: "--claim", isClaim: true)
+                let (origin, omitted) = try await onThread {
+                    try VolumeExtraction.run(name, from: source.request, to: to)
+                }
+                say(ChangeText.printable("extracted \(name) to \(to) from \(origin)"))
+                if let omitted { throw CommandError(ChangeText.printable(omitted), exitCode: 3) }
+            }
+        }
+    }
+}

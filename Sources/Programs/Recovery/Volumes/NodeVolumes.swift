@@ -1,0 +1,84 @@
+import Backup
+import Basics
+import HTTP
+import Host
+import NIOCore
+import Settings
+import Streams
+
+/// Makes each `VolumeCall` with the keys of a server's data directory. All calls block, and their
+/// errors name the node.
+struct NodeVolumes: Sendable {
+    /// A node syncs a staged volume, or walks one, before it answers.
+    private static let slowMilliseconds: UInt64 = 1_800_000
+    private static let quickMilliseconds: UInt64 = 20_000
+
+    let directory: DataDirectory
+
+    /// For `stage`, `archive` gives a tar archive of one directory. Its errors pass unchanged, and
+    /// the node then keeps nothing.
+    @discardableResult
+    func call(_ call: VolumeCall, _ place: VolumePlace, archive: BackupFile.Source? = nil) throws
+        -> VolumeCall.Answer
+    {
+        let connection: HTTPClientConnection = try VolumeTransfer.connect(through: directory)
+        defer { connection.close() }
+        let route: String = "\(VolumeCall.route)/\(place.node)/\(call.rawValue)/\(place.name)"
+        let stream: ByteStream = try Self.step(place, Self.quickMilliseconds) {
+            try await connection.openStream(route).stream
+        }
+        // A node that fails answers early and reads no more. The closing ends a waiting write.
+        let reply = Task { () throws -> Bytes in
+            defer { stream.close() }
+            var bytes: Bytes = []
+            while bytes.count < 1 << 20, let piece: ByteBuffer = try await stream.read() {
+                bytes += Bytes(buffer: piece)
+            }
+            return bytes
+        }
+        if let archive, try !Self.send(archive, on: stream, place) { stream.close() }
+        return try Self.step(place, call == .keep ? Self.quickMilliseconds : Self.slowMilliseconds)
+        {
+            let bytes: Bytes? = try? await withTaskCancellationHandler {
+                try await reply.value
+            } onCancel: {
+                stream.close()
+            }
+            guard let bytes, let answer: VolumeCall.Answer = try? JoinCoding.decode(bytes) else {
+                throw CommandError("the connection to its agent broke off")
+            }
+            if let failure: String = answer.failure { throw CommandError(failure) }
+            return answer
+        }
+    }
+
+    /// False if the stream has ended or stalled.
+    private static func send(
+        _ archive: BackupFile.Source, on stream: ByteStream, _ place: VolumePlace
+    ) throws -> Bool {
+        func write(_ bytes: Bytes) -> Bool {
+            let sent: Void? = try? step(place, VolumeCall.stallMilliseconds) {
+                try await stream.write(ByteBuffer(bytes: bytes))
+            }
+            return sent != nil
+        }
+        guard write(VolumeFrames.magic) else { return false }
+        while let piece: Bytes = try archive() {
+            guard write(VolumeFrames.frame(.data, piece)) else { return false }
+        }
+        return write(VolumeFrames.frame(.done))
+    }
+
+    private static func step<Value: Sendable>(
+        _ place: VolumePlace, _ milliseconds: UInt64,
+        _ body: @escaping @Sendable () async throws -> Value
+    ) throws -> Value {
+        do {
+            return try blockOn { try await withTimeout(milliseconds: milliseconds, body) }
+        } catch let refusal as StreamRefusal where refusal.status == 404 {
+            throw CommandError("node \(place.node): its agent is older than 0.5; upgrade it")
+        } catch {
+            throw CommandError("node \(place.node): \(error)")
+        }
+    }
+}

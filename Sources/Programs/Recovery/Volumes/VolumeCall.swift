@@ -1,0 +1,25 @@
+/// What an administrator asks of a node about one volume, on a stream through a server.
+/// See docs/internals/formats/staged-volumes.md.
+enum VolumeCall: String, Sendable {
+    /// Takes an archive, as `VolumeFrames`.
+    case stage
+    /// Renews a staged directory, and tells where it is.
+    case keep
+    case discard
+    case measure
+
+    struct Answer: Codable, Sendable {
+        enum Place: String, Codable, Sendable { case staged, placed, absent }
+
+        var place: Place?
+        var bytes: UInt64?
+        /// What the node could not store of a staged archive.
+        var omitted: String?
+        var failure: String?
+    }
+
+    /// The first segment of a stream's route. The node, the call and the volume follow.
+    static let route: String = "volumes-1"
+    /// How long either side waits for the other within an archive.
+    static let stallMilliseconds: UInt64 = 120_000
+}

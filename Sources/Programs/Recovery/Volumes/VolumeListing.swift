@@ -1,0 +1,116 @@
+import Backup
+import Basics
+import Documents
+import HTTP
+import Host
+import Joining
+import Kinds
+import KubernetesClient
+import Objects
+package import Settings
+import Views
+
+/// The local volumes of a running cluster.
+package struct VolumeListing: Sendable {
+    package struct Row: Sendable {
+        /// `NAMESPACE/NAME`; that of its last claim if the volume is released.
+        package let claim: String
+        package let volume: String
+        package let node: String
+        /// The volume's phase, `Stranded` if its node is gone, or `Lost` if its directory is.
+        package var status: String
+        /// On the disk; nil if that is not known.
+        package var bytes: UInt64?
+        /// The time of the newest backup that holds the volume without a problem.
+        package let lastBackup: String?
+    }
+
+    private let directory: DataDirectory
+    private let volumes: [(local: LocalVolume, phase: String, created: WallTime?)]
+    private let nodes: Set<String>
+
+    /// Asks any server that the data directory knows.
+    package init(_ directory: DataDirectory) async throws {
+        let connection = try await AdminClient(directory, user: "kubernetes-admin").connection
+        defer { connection.close() }
+        func list(_ resource: String) async throws -> [JSON] {
+            try await KubernetesClient(connection, within: .seconds(10))
+                .call("GET", "/api/v1/" + resource)["items"]?.elements ?? []
+        }
+        self.directory = directory
+        nodes = Set(try await list("nodes").map { CoreV1.Node($0).metadata.name })
+        volumes = try await list("persistentvolumes").compactMap { json in
+            let object = Object(kind: .persistentVolume, json: json)
+            let phase: String = CoreV1.PersistentVolume(json).status.phase
+            return LocalVolume(json).map { ($0, phase, object.creationTimestamp) }
+        }
+    }
+
+    /// The claims whose data is on the node, as `NAMESPACE/NAME`.
+    package func claims(on node: String) -> [String] {
+        volumes.filter { $0.local.node == node && $0.phase == "Bound" }.map(\.local.claim).sorted()
+    }
+
+    /// Has each node measure its volumes. `problems` say why sizes are missing. Blocks.
+    ///
+    /// - Parameter published: the backups of all servers.
+    package func rows(published: [BackupCatalog.Entry]) throws -> (rows: [Row], problems: [String])
+    {
+        let local: [BackupCatalog.Entry] = try BackupCatalog.local(directory)
+        let reports: [BackupReport] = try local.filter { $0.kind == "backup+volumes" }.map {
+            try BackupIndex(directory).report(of: $0.location)
+        }
+        let own: String = try HostSettings.read(directory)?.identity.name ?? "local"
+        // Of other servers' files, only the number of volumes that fall short is known here.
+        let complete: [BackupRank] = published.filter {
+            $0.server != own && $0.kind == "backup+volumes" && $0.claims?.shortfalls == 0
+        }.map(\.rank)
+        var problems: [String: String] = [:]
+        let rows: [Row] = volumes.map { volume, phase, created in
+            let holders: [BackupRank] =
+                reports.filter { Self.holds($0, volume, created: created) }
+                .map { BackupRank($0.header) }
+                + complete.filter { phase == "Bound" && created ?? $0.time < $0.time }
+            var row = Row(
+                claim: volume.claim, volume: volume.name, node: volume.node, status: phase,
+                lastBackup: BackupRank.oldestFirst(holders) { $0 }.last?.time.rfc3339)
+            if !nodes.contains(volume.node) {
+                if phase == "Bound" { row.status = "Stranded" }
+            } else if problems[volume.node] == nil {
+                do {
+                    row.bytes = try size(of: volume)
+                    if row.bytes == nil, phase == "Bound" { row.status = "Lost" }
+                } catch {
+                    problems[volume.node] = "\(error)"
+                }
+            }
+            return row
+        }
+        return (
+            rows.sorted { ($0.claim, $0.volume) < ($1.claim, $1.volume) }, problems.values.sorted()
+        )
+    }
+
+    /// Nil if it has lost its directory.
+    private func size(of volume: LocalVolume) throws -> UInt64? {
+        for place in volume.places {
+            let answer = try NodeVolumes(directory: directory).call(.measure, place)
+            if let bytes: UInt64 = answer.bytes { return bytes }
+        }
+        return volume.isUnused ? 0 : nil
+    }
+
+    private static func holds(_ report: BackupReport, _ volume: LocalVolume, created: WallTime?)
+        -> Bool
+    {
+        switch report.holding {
+        case .listed(let contents):
+            return volume.places.contains { place in
+                contents.held.contains(place) && !contents.shortfalls.contains { $0.place == place }
+            }
+        case .nodes(let nodes):
+            let made = WallTime(milliseconds: report.header.createdMilliseconds)
+            return nodes.contains(volume.node) && created ?? made < made
+        }
+    }
+}

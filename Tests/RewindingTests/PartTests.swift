@@ -1,0 +1,155 @@
+import Basics
+import Documents
+import Kinds
+import Objects
+import Rewinding
+import Testing
+
+@Suite struct PartTests {
+    private let shop: ObjectName = ObjectName(.namespace, namespace: "", name: "shop")
+
+    private func node(_ name: String, _ spec: String = "{}", ready: String = "True") throws
+        -> Object
+    {
+        try make(
+            .node, name,
+            """
+            metadata: {annotations: {martlet.io/local-storage-path: /s}, labels: {is: \(name)}}
+            spec: \(spec)
+            status: {conditions: [{type: Ready, status: "\(ready)"}]}
+            """)
+    }
+
+    private func pod(_ name: String, using claims: [String], _ more: String = "") throws -> Object {
+        let volumes = claims.map { "{name: \($0), persistentVolumeClaim: {claimName: \($0)}}" }
+        return try make(
+            .pod, name,
+            """
+            spec:
+              containers: [{name: main, image: db}]
+              volumes: [\(volumes.joined(separator: ", "))]
+              \(more)
+            """)
+    }
+
+    /// Each claim of the part gets the volume `new-NAME`, unless `hasData` is false.
+    private func restore(
+        _ part: PartRestore, saved: [Object], now: [Object], hasData: Bool = true
+    ) throws -> Outcome {
+        let home = try make(.namespace, "shop")
+        let then = ([home] + saved).filter(part.takes).map(part.renamed)
+        var rewind = Rewind(
+            then.map { old in
+                let present = ([home] + now).first { $0.key == old.key }
+                return part.subject(ObjectName(old), then: old, now: present, at: 1)
+            })
+        for claim in then where claim.kind == .persistentVolumeClaim && hasData {
+            rewind.newVolumes[ObjectName(claim)] = NewVolume(
+                name: "new-" + claim.name, on: try node("a"), policy: "Delete")
+        }
+        let surroundings = Surroundings(then: saved + then, now: [home] + now)
+        var result: Outcome?
+        if case .done(let outcome) = rewind.decide(in: surroundings, seed: 7) { result = outcome }
+        return try #require(result)
+    }
+
+    @Test func `A claim keeps its present labels and size, and its volume waits for its pods`()
+        throws
+    {
+        let (claim, volume) = try storage("data")
+        let grown = claim.edited {
+            $0.setLabel("team", "b")
+            $0.spec.set("2Gi", at: "resources", "requests", "storage")
+        }
+        let user = try pod("db", using: ["data"])
+        let outcome = try restore(
+            PartRestore(ObjectName(claim), as: ObjectName(claim)), saved: [claim, volume],
+            now: [grown, volume, user, try pod("web", using: [])])
+        #expect(outcome.summary == ["create new-data", "delete db", "replace data"])
+        #expect(try outcome.written("data").label("team") == "b")
+        let new = try outcome.written("new-data")
+        #expect(new.spec.path("capacity", "storage") == "2Gi")
+        #expect(new.annotation("martlet.io/after-pods") == user.uid)
+    }
+
+    @Test func `Data that has no trash is not replaced`() throws {
+        let (claim, volume) = try storage("data")
+        let foreign = volume.edited { $0.setAnnotation("pv.kubernetes.io/provisioned-by", "csi") }
+        let outcome = try restore(
+            PartRestore(shop, as: shop), saved: [claim, volume], now: [claim, foreign])
+        #expect(outcome.summary == [])
+        #expect(outcome.text.contains("data would be lost"))
+    }
+
+    @Test(arguments: 0..<40 as Range<UInt64>)
+    func `A copy writes nothing that exists, and a restore stops just its claims' pods`(
+        seed: UInt64
+    )
+        throws
+    {
+        var random = SeededRandom(seed: seed)
+        let set = try database()
+        var (saved, now) = ([set], Bool.random(using: &random) ? [set] : [])
+        var users: [String] = []
+        for name in ["a", "b", "c"] {
+            var (claim, volume) = try storage(name)
+            let isSaved = name == "a" || Bool.random(using: &random)
+            if isSaved, Bool.random(using: &random) {
+                claim.ownerReferences = [OwnerReference(controller: set)]
+            }
+            if Bool.random(using: &random) {
+                volume.spec["persistentVolumeReclaimPolicy"] = "Retain"
+            }
+            if isSaved { saved += [claim, volume] }
+            guard Bool.random(using: &random) else { continue }
+            now += [claim, volume, try pod("p" + name, using: [name])]
+            now.append(try make(.configMap, "of-" + name, owner: claim))
+            if isSaved { users.append("delete p" + name) }
+        }
+        let copies = [
+            PartRestore(shop, as: ObjectName(.namespace, namespace: "", name: "copy")),
+            PartRestore(
+                ObjectName(saved[1]),
+                as: ObjectName(.persistentVolumeClaim, namespace: "shop", name: "copy")),
+        ]
+        for part in copies {
+            let outcome = try restore(part, saved: saved, now: now, hasData: seed % 2 == 0)
+            #expect(outcome.write(to: part.target) != nil)
+            for object in outcome.writes.map(\.object) {
+                #expect(!(saved + now).contains { $0.key == object.key || $0.uid == object.uid })
+                #expect(object.spec["volumeName"]?.stringValue?.hasPrefix("v") != true)
+            }
+        }
+        let outcome = try restore(PartRestore(shop, as: shop), saved: saved, now: now)
+        #expect(outcome.summary.filter { $0.hasPrefix("delete") } == users)
+        let after = outcome.applied(to: now)
+        #expect(after.count { $0.kind == .configMap } == now.count { $0.kind == .configMap })
+        for claim in saved where claim.kind == .persistentVolumeClaim {
+            let found = after.first { $0.key == claim.key }
+            #expect(found?.spec["volumeName"] == .string("new-" + claim.name))
+        }
+    }
+
+    @Test func `A volume goes where its pod can run`() throws {
+        let nodes = try [
+            node("a", "{unschedulable: true}"), node("b", ready: "Unknown"),
+            node("c", "{taints: [{key: k, effect: NoSchedule}]}"), node("d"), node("e"),
+        ]
+        let volumes = try ["stays": "b", "member": "d", "data": "gone"].map { claim, node in
+            try storage(claim).volume.edited {
+                $0.setAnnotation("volume.kubernetes.io/selected-node", node)
+            }
+        }
+        let pods = try [
+            pod("db", using: ["data", "log"]),
+            pod("picky", using: ["none"], "nodeSelector: {is: a}"),
+            pod("tough", using: ["any"], "tolerations: [{operator: Exists}]"),
+        ]
+        var placement = VolumePlacement(nodes: nodes, volumes: volumes, pods: pods)
+        let chosen = ["stays", "data", "log", "none", "any"].map {
+            placement.place($0, earlier: "gone")?.name
+        }
+        #expect(chosen == ["b", "e", "e", nil, "c"])
+        #expect(placement.place("deleted", earlier: "e")?.name == "e")
+    }
+}
