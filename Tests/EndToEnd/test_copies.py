@@ -134,6 +134,16 @@ class Newest(unittest.TestCase):
             self.output = cluster.up()
             yield cluster
 
+    def test_the_schedule_of_a_store_that_is_behind_its_backups(self):
+        folder = self.folder / "backups"
+        with self.running(f"--backup-dir={folder}", "--backup-every=1h") as cluster:
+            [first] = wait_for("a backup", lambda: list(folder.glob("*.backup")))
+            cluster.stop()
+            # As if the data directory had been rolled back since.
+            ahead = first.rename(folder / re.sub(r"\.r\d+", ".r999999", first.name))
+            cluster.up()
+            wait_for("a backup of this state", lambda: set(folder.glob("*.backup")) - {ahead})
+
     def test_neither_dates_nor_an_abandoned_restore_decide(self):
         key, remote = self.folder / "key", self.folder / "remote"
         recipient = run(["age-keygen", "-o", str(key)]).err.split()[-1]

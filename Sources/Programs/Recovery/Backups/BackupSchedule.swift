@@ -151,9 +151,13 @@ package final class BackupSchedule: Sendable {
 
     private func takeIfDue() async throws {
         let now: WallTime = .now()
+        // A data directory that was rolled back, as with its virtual machine, is behind its own
+        // backups. No new backup would replace those as the newest, so one would always be due.
+        let revision: Int64 = store.newestRevision ?? .max
         let (newest, contents): (BackupName?, BackupContents?) = try await onThread { [self] in
             let all: [BackupName] = try Files.entriesIfPresent(folder)
                 .filter { $0.hasSuffix(".backup") }.compactMap { BackupName($0) }
+                .filter { $0.revision ?? 0 <= revision }
             let own: [BackupName] = BackupName.oldestFirst(all.filter(isOwn), now: now)
             let complete: BackupName? = own.last { (try? report(of: $0))?.isComplete == true }
             state.withLock { ($0.newest, $0.complete.local) = (own.last, complete) }
