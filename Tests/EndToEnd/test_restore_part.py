@@ -219,8 +219,11 @@ class FileTests(unittest.TestCase):
                     done = self.martlet("backup restore " + words, input="", check=False)
                     self.assertIn(done.code, (1, 64))
                     self.assertRegex(done.err, message)
-            self.assertIn("pod/app will be removed", self.martlet(
-                "backup restore backups --claim shop/data --dry-run --yes").out)
+            self.martlet("config set volume-trash-retention 0")
+            preview = self.martlet("backup restore backups --claim shop/data --dry-run --yes").out
+            self.martlet("config undo")
+            self.assertIn("pod/app will be removed", preview)
+            self.assertIn("the trash keeps nothing", preview)
             self.assertIn("not an empty folder", self.martlet(
                 "backup extract backups --claim shop/data --to remote", check=False).err)
             self.assertIn("only system:masters", self.cluster.kubectl(

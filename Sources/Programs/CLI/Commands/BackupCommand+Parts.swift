@@ -1,6 +1,8 @@
 import ArgumentParser
 import Backup
 import Basics
+import ClusterSettings
+import Configuring
 import Documents
 import Host
 import Recovery
@@ -107,6 +109,7 @@ extension BackupCommand {
             for line in recovery.lines { say(ChangeText.printable(line)) }
             show(preview, in: target.namespace)
             guard preview["items"] != [] else { return say("nothing to restore") }
+            if newName == nil { try warnOfMissingTrash(preview) }
             if dryRun { return }
             if !yes { try requireConfirmation() }
             do { try recovery.stage() } catch {
@@ -133,6 +136,23 @@ extension BackupCommand {
             }
             let isWhole: Bool = result["leftOut"] == 0 && !recovery.hasNotes
             say("restored \(target)" + (isWhole ? "" : ", but for what the notes name"))
+        }
+
+        /// The preview says that replaced data goes to the trash, which may keep nothing.
+        private func warnOfMissingTrash(_ preview: JSON) throws {
+            let nodes = (preview["nodes"]?.objectValue ?? JSONObject()).compactMap {
+                $0.value.stringValue
+            }
+            guard !nodes.isEmpty else { return }
+            let cluster = try SettingsAdministration(place.directory)
+            let stored = try blockOn { try await cluster.read() }
+            let others =
+                place.directory.isJoinedHost ? StoredSettings.agents : StoredSettings.localServer
+            let hosts = nodes.map { stored.isFollowed(by: $0) ? $0 : others }
+            guard hosts.contains(where: { stored.values(on: $0).trashSeconds == 0 }) else { return }
+            say(
+                "warning: the trash keeps nothing, so no undo brings replaced data back; to keep"
+                    + " it, first run `martlet config set volume-trash-retention 24h`")
         }
 
         private func show(_ preview: JSON, in namespace: String) {
