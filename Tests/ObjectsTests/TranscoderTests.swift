@@ -57,6 +57,18 @@ private struct DocumentMaker {
 }
 
 @Suite struct TranscoderTests {
+    @Test func aKeyThatDiffersInOneByteNamesNoField() throws {
+        let name = "api.core.v1.PodSpec"
+        for field in try #require(Schema.message(name)).properties {
+            for index in 0..<field.name.utf8.count {
+                var key = Bytes(field.name.utf8)
+                key[index] = UInt8(ascii: "_")
+                let text = Bytes("{\"".utf8) + key + Bytes("\":\"a\"}".utf8)
+                #expect(ProtobufEncoder.transcode(text, as: name) == [])
+            }
+        }
+    }
+
     @Test func textAndDocumentEncodeAlikeForEveryKind() throws {
         var maker = DocumentMaker(random: SeededRandom(seed: 48))
         var (direct, all) = (0, 0)

@@ -21,7 +21,8 @@ import Glibc
     static let shared: TranscodingPlan = TranscodingPlan()
 
     private nonisolated(unsafe) let names: UnsafePointer<UInt8>
-    /// For each field, the length and the first bytes of its name; 0 for an inline one.
+    /// A hash table for each message, with four slots for each of its fields. A slot is 0, or a
+    /// name's signature with the field's place in the lowest byte. Inline fields are left out.
     private nonisolated(unsafe) let signatures: UnsafePointer<UInt64>
     private nonisolated(unsafe) let fields: UnsafePointer<Field>
     /// Nil for a message whose JSON is not an object of its fields.
@@ -39,17 +40,21 @@ import Glibc
             }
             let first: Int = fields.count
             var inline: UInt64 = 0
+            var table = [UInt64](repeating: 0, count: 4 * message.fields.count)
             for field in message.fields {
                 if field.isInline { inline |= 1 << UInt64(fields.count - first) }
                 let name: [UInt8] = Array(field.name.utf8)
                 let signature: UInt64 = unsafe name.withUnsafeBufferPointer(Self.signature)
-                signatures.append(field.isInline ? 0 : signature)
+                var slot = (Int(signature >> 48) * table.count) >> 16
+                while table[slot] != 0 { slot = (slot + 1) % table.count }
+                if !field.isInline { table[slot] = signature | UInt64(fields.count - first) }
                 fields.append(
                     Field(
                         name: Int32(names.count), number: Int32(field.number),
                         cardinality: field.cardinality, type: field.type))
                 names += name
             }
+            signatures += table
             messages.append(Message(fields: first..<fields.count, inline: inline))
         }
         unsafe self.names = Self.keep(names)
@@ -64,12 +69,13 @@ import Glibc
         return unsafe UnsafePointer(memory)
     }
 
+    /// A hash of the name in the upper half, above its length. The lowest byte is 0.
     @inline(__always) private static func signature(_ name: UnsafeBufferPointer<UInt8>) -> UInt64 {
-        var signature = UInt64(truncatingIfNeeded: name.count &+ 1) &<< 32
-        for index in 0..<min(4, name.count) {
-            signature |= unsafe UInt64(name[index]) &<< UInt64(truncatingIfNeeded: 8 &* index)
-        }
-        return signature
+        guard let first = unsafe name.first, let last = unsafe name.last else { return 0 }
+        let length = UInt64(truncatingIfNeeded: min(name.count, 0xffff)) &<< 8
+        let middle = unsafe UInt64(name[name.count / 2])
+        let mixed = length | UInt64(first) | middle &<< 16 | UInt64(last) &<< 24
+        return (mixed &* 0x9e37_79b1) &<< 32 | length
     }
 
     /// The argument is an index into `Schema.messages`.
@@ -82,13 +88,28 @@ import Glibc
     /// The place in the message of the field with this name.
     @inline(__always) func find(_ key: UnsafeBufferPointer<UInt8>, in message: Message) -> Int? {
         let wanted: UInt64 = unsafe Self.signature(key)
-        for index in message.fields where unsafe signatures[index] == wanted {
-            let name: UnsafePointer<UInt8> = unsafe names + Int(fields[index].name)
-            if unsafe key.count <= 4
-                || key.baseAddress.map({ unsafe memcmp($0, name, key.count) }) == 0
-            {
-                return index &- message.fields.lowerBound
+        let size: Int = 4 &* message.fields.count
+        guard size > 0, let text = unsafe UnsafeRawPointer(key.baseAddress) else { return nil }
+        let table = unsafe signatures + 4 &* message.fields.lowerBound
+        var slot = (Int(wanted >> 48) &* size) >> 16
+        while case let entry = unsafe table[slot], entry != 0 {
+            slot = slot &+ 1 == size ? 0 : slot &+ 1
+            guard entry & ~0xff == wanted else { continue }
+            let place = Int(entry & 0xff)
+            let name = unsafe names + Int(field(place, of: message).name)
+            // Comparisons of a constant length need no call, and two cover most names.
+            @inline(__always) func endsMatch(_ length: Int) -> Bool {
+                let last: Int = key.count &- length
+                return unsafe memcmp(text, name, length) == 0
+                    && memcmp(text + last, name + last, length) == 0
             }
+            let isSame: Bool =
+                switch key.count {
+                case 4..<8: endsMatch(4)
+                case 8...16: endsMatch(8)
+                default: unsafe memcmp(text, name, key.count) == 0
+                }
+            if isSame { return place }
         }
         return nil
     }
