@@ -134,6 +134,7 @@ IN_SENTENCES = {
     "martlet start": "Tests/EndToEnd/test_first_minute.py",
     "martlet status": "Tests/EndToEnd/test_first_minute.py",
     "martlet backup": "docs/runbooks/restore-cluster.md",
+    "martlet config": "Tests/EndToEnd/test_settings.py",
     "tools/up --optimized": "Tests/EndToEnd/test_packages.py",
     "tools/package": "Tests/EndToEnd/test_tarball.py",
     "tools/up": "test_0_up",
