@@ -60,6 +60,18 @@ private func texts(_ values: SettingValues) -> [String] { Setting.allCases.map(v
         #expect(stored.history.map { $0.after.text(.backupKeep) } == ["3", "5", "4"])
     }
 
+    @Test(arguments: [Setting.historyRetention, .volumeTrashRetention])
+    func aRetentionFlagThatEndsTakesBackOnlyItsOwnValue(setting: Setting) throws {
+        var (stored, server) = (StoredSettings(), Server("a"))
+        server.start([setting: "1s"], in: &stored)
+        server.start(in: &stored)
+        #expect(stored.values.isEmpty)
+        server.start([setting: "1s"], in: &stored)
+        try stored.set([setting: "7d"], by: "admin", at: now)
+        for _ in 1...2 { server.start(in: &stored) }
+        #expect(stored.history.map { $0.after.text(setting) } == ["1s", "", "1s", "7d"])
+    }
+
     @Test(arguments: 0..<50 as Range<UInt64>)
     func anUpgradeChangesNoHostAndUndoBringsTheDifferencesBack(seed: UInt64) throws {
         var (stored, random) = (StoredSettings(), SeededRandom(seed: seed))

@@ -33,8 +33,7 @@ class RetentionTests(unittest.TestCase):
 
     def test_which_clusters_compact(self):
         """A replica that compacts saves its checkpoints when it stops."""
-        for starts in ([([], True), (["--history-retention", "0"], False), ([], False),
-                        (["--history-retention", "24h"], True)],
+        for starts in ([([], True), (["--history-retention", "0"], False), ([], True)],
                        [(["--store-only"], False),
                         (["--store-only", "--history-retention", "1h30m"], True)]):
             cluster = Cluster(replicas=1, nodes=0)

@@ -32,12 +32,13 @@ class OneMachine(unittest.TestCase):
         return self.martlet("config", "get", key).out.strip()
 
     def test_flags_count_when_they_change_and_with_a_restore(self):
-        self.start("--history-retention=7d", "--backup-keep=3")
+        retention = "--history-retention=7d"
+        self.start(retention, "--backup-keep=3")
         self.assertEqual(self.value("backup-keep"), "3")
         self.martlet("config", "set", "backup-keep", "5")
-        self.assertIn("the cluster's backup-keep is 5", self.restart("--backup-keep=3"))
+        self.assertIn("the cluster's backup-keep is 5", self.restart(retention, "--backup-keep=3"))
         self.assertEqual((self.value("backup-keep"), self.value("history-retention")), ("5", "7d"))
-        self.restart("--backup-keep=4")
+        self.restart(retention, "--backup-keep=4")
         self.assertEqual(self.value("backup-keep"), "4")
         self.martlet("config", "undo")
         self.assertRegex(self.martlet("config", "history", "backup-keep").out,

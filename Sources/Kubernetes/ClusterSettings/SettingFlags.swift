@@ -8,7 +8,7 @@ package struct SettingFlags: Codable, Sendable, Equatable {
     }
 
     private var format: Int64 = StoredSettings.formatVersion
-    /// By key. One that is left out at a start stays, so that its return is no change.
+    /// By key. One that is left out stays, so that its return is no change; but see `noteStart`.
     private(set) var flags: [String: Flag] = [:]
     /// The keys of the flags that the latest start had.
     private var given: [String] = []
@@ -35,7 +35,13 @@ package struct SettingFlags: Codable, Sendable, Equatable {
         }
     }
 
+    /// Retention flags hold only while they are given, so one that is now left out has changed.
     package mutating func noteStart(with values: SettingValues) {
+        for setting in given.compactMap(Setting.init(rawValue:))
+        where setting.isRetention && values[setting] == nil {
+            let stamp = flags[setting.rawValue]?.stamp.map { $0 + "-ended" }
+            flags[setting.rawValue] = Flag(value: "", stamp: stamp)
+        }
         given = values.settings.map(\.rawValue)
     }
 

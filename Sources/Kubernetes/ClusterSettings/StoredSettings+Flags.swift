@@ -12,16 +12,23 @@ extension StoredSettings {
             servers[server] = Server(id: id)
             adopt(remembered.inherited, of: server)
         }
+        let author = "flags of \(server)"
         var changes: SettingValues = [:]
         for setting in Setting.allCases {
             guard let flag = remembered.flags[setting.rawValue], let stamp = flag.stamp,
                 servers[server]?.flags.updateValue(stamp, forKey: setting.rawValue) != stamp
             else { continue }
+            // The end of a retention flag takes back no value that someone else has set.
+            if setting.isRetention, flag.value.isEmpty,
+                let last = history.last(where: { $0.after[setting] != nil }), last.author != author
+            {
+                continue
+            }
             if !isNew || flag.value != remembered.inherited[setting] {
                 changes[setting] = flag.value
             }
         }
-        write(changes, by: "flags of \(server)", at: time)
+        write(changes, by: author, at: time)
     }
 
     /// The first value that is not a default becomes the cluster's, so it outlives its server.
