@@ -83,6 +83,18 @@ import Testing
         #expect(answer(.containersRemoved) == ["remove pinned"])
     }
 
+    @Test mutating func `A container that never started holds no image once its pod ends`() throws {
+        add("job", 1, present, more: ["restartPolicy": "Never"])
+        var left: RuntimeContainer = try #require(node.found["job"]?.1.first)
+        left.state = .lost
+        node.feed(.report(uid: "job", .containerExited(left)))
+        (left.state, left.imageID) = (.created, "pinned")
+        add("a", 2, .absent)
+        answer(noRoom(2))
+        #expect(answer(inventory("pinned", containers: [left])) == ["removeContainers"])
+        #expect(answer(.containersRemoved) == ["remove pinned"])
+    }
+
     @Test mutating func `An image that is being removed is not handed out`() {
         add("a", 1, .absent)
         answer(noRoom(1))

@@ -108,9 +108,10 @@ extension NodeCore {
     }
 
     /// The containers of pods whose result is stored, and all but the last attempt of the others.
+    /// They include those that were created and never started, which hold an image too.
     private func deadContainers(among all: [RuntimeContainer]) -> [RuntimeContainer] {
         all.filter { container in
-            guard container.hasEnded, let entry: Entry = pods[container.sandbox] else {
+            guard container.state != .running, let entry: Entry = pods[container.sandbox] else {
                 return false
             }
             // A static pod's result is recorded nowhere else.
