@@ -3,18 +3,27 @@
 import os
 import re
 import shutil
+import sys
 import unittest
 
+import plugin_build
 import yaml
 from cluster import ROOT, run
+from hosts import SWITCH, Lan
 from images import require_containerd
 from transcripts import Terminal, steps
 
 TUTORIALS = ROOT / "docs/tutorials"
+EXTRA_SECONDS = 300
 
 
 def block(text, *marks):
     return "".join(f"<!-- {mark} -->\n" for mark in marks) + f"```console\n{text}\n```\n"
+
+
+def mount_empty(folder):
+    os.makedirs(folder, exist_ok=True)
+    run(["mount", "-t", "tmpfs", "tmpfs", folder])
 
 
 class TranscriptTests(unittest.TestCase):
@@ -22,6 +31,11 @@ class TranscriptTests(unittest.TestCase):
         found = steps(block("$ a \\\n  b\none\n$ cat <<END\n$ text\nEND\ntwo\n$ c"))
         self.assertEqual([(step.command, step.output) for step in found], [
             ("a \\\n  b", "one\n"), ("cat <<END\n$ text\nEND", "two\n"), ("c", "")])
+
+    def test_prompts_name_their_hosts(self):
+        found = steps(block("s1$ a\ncosts 5$ each\nspare$ b\n$ c"))
+        self.assertEqual([(step.host, step.command, step.output) for step in found], [
+            ("s1", "a", "costs 5$ each\n"), ("spare", "b", ""), ("", "c", "")])
 
     def test_only_what_is_marked_may_differ(self):
         for shown, marks, right, wrong in [
@@ -56,6 +70,10 @@ class TranscriptTests(unittest.TestCase):
         for page in TUTORIALS.glob("*.md"):
             self.assertIn("test_" + page.stem.replace("-", "_"), dir(TutorialTests))
 
+    def test_the_plugin_is_the_example(self):
+        example = (ROOT / "examples/plugin/Sources/main.swift").read_text()
+        self.assertIn(re.sub(r"(?m)^//.*\n", "", example), (TUTORIALS / "plugin.md").read_text())
+
 
 @unittest.skipUnless(os.environ.get("MARTLET_ISOLATED"), "the pages' ports need tools/isolated")
 class TutorialTests(unittest.TestCase):
@@ -63,14 +81,26 @@ class TutorialTests(unittest.TestCase):
         self.terminal = Terminal()
         self.addCleanup(self.terminal.close)
 
-    def follow(self, name):
+    def follow(self, name, **hosts):
+        terminals = hosts or {"": self.terminal}
         for step in steps((TUTORIALS / name).read_text()):
-            self.terminal.type(step)
+            terminals[step.host].type(step)
+
+    def log_in(self, machine):
+        """A terminal on a machine of a `Lan`. Its scp copies into the others' homes."""
+        folder = machine.lan.folder
+        machine.run("sh", "-ec", f"echo nameserver {SWITCH} >/run/resolv.conf\n"
+                    "[ ! -e /etc/resolv.conf ] || mount --bind /run/resolv.conf /etc/resolv.conf")
+        terminal = Terminal(["nsenter", f"--target={machine.pid}", "--net", "--uts", "--mount"])
+        self.addCleanup(terminal.close)
+        self.addCleanup(terminal.run, "martlet stop")
+        (folder / f"{machine.name}:").symlink_to(terminal.home)
+        terminal.provide("scp", f'[ "$1" = -q ] && cp "$2" "{folder}/$3/"')
+        return terminal
 
     def give_podman_its_own_state(self):
         for folder in "/var/lib/containers", "/run/containers", "/run/libpod":
-            os.makedirs(folder, exist_ok=True)
-            run(["mount", "-t", "tmpfs", "tmpfs", folder])
+            mount_empty(folder)
         settings = self.terminal.home / "containers.conf"
         settings.write_text(
             '[engine]\ncgroup_manager = "cgroupfs"\nevents_logger = "none"\nlock_type = "file"\n'
@@ -82,6 +112,19 @@ class TutorialTests(unittest.TestCase):
 
     def test_why(self):
         self.follow("why.md")
+
+    def test_hosts(self):
+        require_containerd()
+        lan = Lan()
+        self.addCleanup(lan.close)
+        mount_empty("/mnt/backups")
+        names = "s1", "s2", "s3", "spare"
+        self.follow("hosts.md", **{name: self.log_in(lan.add(name)) for name in names})
+
+    @unittest.skipUnless(plugin_build.DESCRIPTION.exists(), "the programs are not in their build")
+    def test_plugin(self):
+        self.terminal.provide("swift", f'"{sys.executable}" "{plugin_build.__file__}" "$@"')
+        self.follow("plugin.md")
 
     def test_helm(self):
         require_containerd()

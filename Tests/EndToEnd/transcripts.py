@@ -7,6 +7,7 @@ import os
 import re
 import shutil
 import tempfile
+from collections.abc import Sequence
 from dataclasses import dataclass
 from pathlib import Path
 
@@ -14,8 +15,8 @@ from cluster import BINARIES, ETCDCTL, KUBECTL, MARTLET, Result, run, wait_for
 
 OMITTED: str = "…"
 BLOCK: str = r"(?m)((?:^<!-- .* -->\n)*)^ *```(.*)\n((?:.*\n)*?) *```$"
-# The command, with its continued lines or its here-document, and then its output.
-STEP: str = r"\$ (.*<<END\n(?:.*\n)*?END|(?:.*\\\n)*.*)\n((?:(?!\$ ).*\n)*)"
+# The host, the command with its continued lines or its here-document, and then its output.
+STEP: str = r"(\w*)\$ (.*<<END\n(?:.*\n)*?END|(?:.*\\\n)*.*)\n((?:(?!\w*\$ ).*\n)*)"
 
 
 def normal_lines(text: str) -> list[str]:
@@ -25,6 +26,8 @@ def normal_lines(text: str) -> list[str]:
 
 @dataclass
 class Step:
+    # The name in the prompt; empty in a story of one machine.
+    host: str
     command: str
     output: str
     # Text of `output` that matches one of these patterns stands for any other match of it.
@@ -56,7 +59,7 @@ def steps(page: str) -> list[Step]:
         raise ValueError("a mark must stand directly above its block")
     found = []
     for marks, language, block in re.findall(BLOCK, page):
-        if language != "console" or not block.startswith("$ "):
+        if language != "console" or not re.match(STEP, block):
             raise ValueError(f"a block that would not be run:\n{block}")
         varying, waits, code = [], False, 0
         for mark in re.findall("<!-- (.*) -->", marks):
@@ -69,18 +72,20 @@ def steps(page: str) -> list[Step]:
                     code = int(number)
                 case _:
                     raise ValueError(f"unknown mark: {mark}")
-        found += [Step(command, output, varying, waits, code)
-                  for command, output in re.findall(STEP, block)]
+        found += [Step(host, command, output, varying, waits, code)
+                  for host, command, output in re.findall(STEP, block)]
     return found
 
 
 class Terminal:
     """A reader's shell in an empty home. It keeps its folder and variables between commands."""
 
-    def __init__(self) -> None:
+    def __init__(self, enter: Sequence[str] = ()) -> None:
+        """`enter` is a command that runs its arguments on another machine."""
+        self.enter: Sequence[str] = enter
         self.home: Path = Path(tempfile.mkdtemp(prefix="martlet-e2e-"))
         (self.home / "bin").mkdir()
-        (self.home / ".session").touch()
+        (self.home / ".session").write_text("cd")
         helm = os.environ.get("MARTLET_TEST_HELM", "helm")
         for name, program in ("kubectl", KUBECTL), ("etcdctl", ETCDCTL), ("helm", helm):
             if path := shutil.which(program):
@@ -91,27 +96,33 @@ class Terminal:
                if name.startswith(("MARTLET_", "SWIFT_"))},
             "HOME": str(self.home), "PATH": f"{self.home}/bin:{BINARIES}:{os.environ['PATH']}"}
 
+    def provide(self, name: str, script: str) -> None:
+        """Puts a shell script in the place of a program."""
+        path = self.home / "bin" / name
+        path.write_text(f"#!/bin/sh\n{script}\n")
+        path.chmod(0o755)
+
     def run(self, command: str) -> Result:
         """The result's `out` has both streams. A failure in any part of a pipe counts."""
         script = ("exec 2>&1; source ~/.session; set -aeo pipefail\n"
                   f"{command}\n"
                   # `set -e` alone passes over a failure before `&&`.
                   '(exit $?); { export -p; printf "cd %q" "$PWD"; } >~/.session')
-        return run(["bash", "-c", script], check=False, input="", cwd=self.home,
+        return run([*self.enter, "bash", "-c", script], check=False, input="", cwd=self.home,
                    env=self.environment, timeout=300)
 
     def type(self, step: Step) -> None:
         """Raises AssertionError unless the command answers as its page says."""
         def attempt() -> bool:
             done = self.run(step.command)
-            print(f"$ {step.command}\n{done.out}", end="")
+            print(f"{step.host}$ {step.command}\n{done.out}", end="")
             if not step.accepts(done.code, done.out):
-                raise AssertionError(f"$ {step.command}\n{done}but the page has exit {step.code}\n"
-                                     + step.output)
+                raise AssertionError(f"{step.host}$ {step.command}\n{done}"
+                                     f"but the page has exit {step.code}\n{step.output}")
             return True
 
         if step.waits:
-            wait_for("the page's output", attempt)
+            wait_for("the page's output", attempt, seconds=180)
         else:
             attempt()
 
