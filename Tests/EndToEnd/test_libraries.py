@@ -1,4 +1,4 @@
-"""The example packages, built outside the checkout against a tagged git repository."""
+"""The example packages, built in a fresh clone."""
 
 import os
 import shutil

@@ -3,7 +3,7 @@ import PackageDescription
 
 let package: Package = Package(
     name: "embedded-store",
-    // In your own package, use .package(url:branch:) with the address of Martlet's repository.
+    // In your own package: .package(url: "file:///path/to/martlet", branch: "main")
     dependencies: [.package(name: "martlet", path: "../..")],
     targets: [
         .executableTarget(
