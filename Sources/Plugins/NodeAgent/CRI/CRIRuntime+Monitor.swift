@@ -25,6 +25,9 @@ extension CRIRuntime {
             group.addTask { await self.countExits(exits) }
             group.addTask { await self.checkHealth() }
             group.addTask { await self.keepReady() }
+            if daemon != nil || networkFile != nil {
+                group.addTask { await self.host.keepConnected(self.network, warn: self.warn) }
+            }
             group.addTask { await self.keepKillingAsGroups() }
             group.addTask {
                 // Docker rotates its own files, and cannot reopen them.

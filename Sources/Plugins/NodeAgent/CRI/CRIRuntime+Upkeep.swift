@@ -114,7 +114,7 @@ extension CRIRuntime {
         if let failure { throw failure }
     }
 
-    private func warn(_ reason: String, _ message: String) {
+    func warn(_ reason: String, _ message: String) {
         log.warning(message)
         state.value.handler(.warning(reason: reason, message: message))
     }

@@ -71,9 +71,23 @@ package struct PodNetwork: Sendable {
         return isIsolated && present != 0 && present != gateway
     }
 
-    /// Whether the bridge that pods need is gone, or has lost its address.
+    /// Whether the bridge that pods need is gone, is down, or has lost its address.
     package var lacksBridge: Bool {
-        unsafe isIsolated && node.cni == nil && martlet_net_address(bridge) == 0
+        unsafe isIsolated && node.cni == nil && (martlet_net_address(bridge) == 0 || isBridgeDown)
+    }
+
+    private var isBridgeDown: Bool {
+        // A `struct ifreq`, which has the name first and the flags at byte 16.
+        var request = Bytes(bridge.utf8) + Bytes(repeating: 0, count: 40 - bridge.utf8.count)
+        return Self.control(SIOCGIFFLAGS, &request) && request[16] & UInt8(IFF_UP) == 0
+    }
+
+    /// Returns whether the kernel has carried out the request.
+    private static func control(_ code: Int32, _ request: inout Bytes) -> Bool {
+        let descriptor = socket(AF_INET, Int32(SOCK_DGRAM.rawValue | SOCK_CLOEXEC.rawValue), 0)
+        guard descriptor >= 0 else { return false }
+        defer { close(descriptor) }
+        return unsafe ioctl(descriptor, UInt(code), &request) == 0
     }
 
     package func makeBridge() throws(RuntimeError) {
@@ -109,10 +123,6 @@ package struct PodNetwork: Sendable {
     /// A restarted agent can reuse an address at once, and the host would go on sending to the
     /// hardware address of its last holder for most of a minute.
     private func forgetNeighbour(_ address: UInt32) {
-        let descriptor: Int32 = socket(
-            AF_INET, Int32(SOCK_DGRAM.rawValue | SOCK_CLOEXEC.rawValue), 0)
-        guard descriptor >= 0 else { return }
-        defer { close(descriptor) }
         // A `struct arpreq`, which has the address first and the interface at byte 52.
         var request = Bytes(repeating: 0, count: 68)
         unsafe request.withUnsafeMutableBytes { raw in
@@ -120,7 +130,7 @@ package struct PodNetwork: Sendable {
             unsafe raw.storeBytes(of: address.bigEndian, toByteOffset: 4, as: UInt32.self)
         }
         request.replaceSubrange(52..<52 + bridge.utf8.count, with: bridge.utf8)
-        _ = unsafe ioctl(descriptor, UInt(SIOCDARP), &request)
+        _ = Self.control(SIOCDARP, &request)
     }
 
     /// Removes host ends that no pod of `addresses` owns, and a legacy bridge without pods.

@@ -108,8 +108,13 @@ public final class ProcessRuntime: ContainerRuntime {
         try network.makeBridge()
     }
 
-    /// The shims report exits and rotate logs by themselves.
-    public func monitor() async {}
+    /// Keeps the pods connected. The shims report exits and rotate logs by themselves.
+    public func monitor() async {
+        guard isIsolated else { return }
+        await host.keepConnected(state.withLock { $0.network }) { reason, message in
+            state.withLock { $0.handler }(.warning(reason: reason, message: message))
+        }
+    }
 
     public func setEventHandler(_ handler: @escaping @Sendable (RuntimeEvent) -> Void) {
         state.withLock { $0.handler = handler }
