@@ -249,6 +249,23 @@ class Runtime(NodeTest):
         self.assertEqual(self.output("patient"), "ran\n")
 
 
+class OutdatedDropIn(NodeTest):
+    def test_the_failure_names_the_folder_and_ends_with_the_file(self):
+        handler = self.folder / "nvidia-container-runtime"
+        program(handler, f'exec {shutil.which("runc")} "$@"')
+        file = self.node / "containerd.d/gpu.toml"
+        file.parent.mkdir(parents=True)
+        file.write_text(f"{CRI}.containerd.default_runtime_name = 'nvidia'")
+        self.cluster.up(seconds=300, env={"PATH": f"{self.folder}:{os.environ['PATH']}"})
+        self.cluster.stop()
+        self.cluster.start()
+        wait_for("the advice", lambda: not self.assertRegex(
+            (self.node / "agent.log").read_text(), 'nvidia"; .*containerd.d no longer fit'), 120)
+        file.unlink()
+        self.create(pod("plain", container("echo ran")))
+        self.assertEqual(self.output("plain"), "ran\n")
+
+
 class Host(NodeTest):
     def test_a_start_names_a_missing_memory_controller(self):
         if not os.path.exists("/sys/fs/cgroup/memory/tasks"):

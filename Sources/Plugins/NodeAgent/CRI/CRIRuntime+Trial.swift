@@ -18,7 +18,7 @@ extension CRIRuntime {
     /// - Parameter excusesShortage: for a node that is Ready. It must not lose its pods for being
     ///   full or busy.
     public func trySandbox(excusesShortage: Bool = false) async {
-        guard daemon != nil else { return }
+        guard let daemon else { return }
         var problem: String?
         // One that an outage has left would hold the name.
         await removeTrials()
@@ -30,7 +30,9 @@ extension CRIRuntime {
             let isShortage: Bool =
                 error.cause == .unavailable || error.cause == .timedOut
                 || cause.contains(/no space left|no IP addresses available/)
-            if !(excusesShortage && isShortage) { problem = "no sandbox starts: \(cause)" }
+            if !(excusesShortage && isShortage) {
+                problem = "no sandbox starts: \(cause)\(daemon.advice)"
+            }
         }
         await removeTrials()
         state.update { [problem] in $0.trialProblem = problem }

@@ -78,6 +78,9 @@ public final class Containerd: Sendable {
     /// Why the drop-in files are not in use.
     var refusal: String? { state.value.configuration.refusal }
 
+    /// Names the drop-in files in use, for the end of a failure's text.
+    var advice: String { state.value.configuration.advice }
+
     /// Keeps the drop-in files, or after a failure restarts containerd as it was before them.
     func concludeTrial(failure: String?) async throws {
         try await onThread { [state, files] in
@@ -133,7 +136,7 @@ public final class Containerd: Sendable {
         while !Files.exists(files.socket) {
             if state.value.exits >= 3 {
                 let line: String = try await onThread { self.lastLogLine }
-                let failure: String = "containerd does not start: \(line)"
+                let failure: String = "containerd does not start: \(line)\(advice)"
                 guard isOnTrial else { throw RuntimeError("RuntimeNotReady", failure) }
                 try await concludeTrial(failure: failure)
                 state.update { $0.exits = 0 }

@@ -47,6 +47,13 @@ struct ContainerdConfiguration: Sendable {
 
     var isOnTrial: Bool { onTrial != nil }
 
+    /// For the end of a failure's text. Files that have worked are never dropped unasked, because
+    /// they may be what confines the pods.
+    var advice: String {
+        isOnTrial || accepted.values.isEmpty
+            ? "" : "; if the files in \(files.dropIns) no longer fit this host, correct them"
+    }
+
     /// Makes containerd's file hold this configuration.
     func write() throws {
         let head: String = "# Written by the node agent. Put additions in ../containerd.d.\n"
