@@ -18,7 +18,10 @@ class Images(PodTools, unittest.TestCase):
         require_containerd()
         cls.hub = Registry()
         cls.addClassCleanup(cls.hub.close)
+        silent = cls.enterClassContext(socket.create_server(("127.0.0.1", 0)))
         cls.cluster = Cluster(replicas=1, flags=[
+            f"--registry-mirror=two.test=http://127.0.0.1:{silent.getsockname()[1]}",
+            f"--registry-mirror=two.test={cls.hub.url}",
             "--runtime=containerd", f"--registry-mirror=docker.io={cls.hub.url}",
             "--kubelet-arg=minimum-image-ttl-duration=0s",
             "--kubelet-arg=housekeeping-interval=1h"])
@@ -59,6 +62,16 @@ class Images(PodTools, unittest.TestCase):
             self.hub.start()
             self.until("stalled", lambda: self.status("stalled")["phase"] == "Succeeded", 240)
         self.event("stalled", "no progress in 2 minutes")
+
+    @unittest.skipUnless(os.environ.get("MARTLET_TEST_LONG"), "runs with tools/test --long")
+    def test_a_stalled_mirror_is_tried_last(self):
+        for name in "first", "later":
+            self.hub.push(name + ":1", Image({name: "x"}))
+        self.create(pod("first", container("true", image="two.test/first:1")))
+        self.until("first", lambda: self.status("first")["phase"] == "Succeeded", 240)
+        self.create(pod("later", container("echo ran", image="two.test/later:1")))
+        self.assertEqual(self.output("later"), "ran\n")
+        self.assertNotIn("Failed", self.events("later"))
 
 
 class Clock(PodTools, unittest.TestCase):

@@ -27,6 +27,8 @@ struct CoreFixture {
     var node = Object(kind: .node, json: ["metadata": ["name": "node-1"]], revision: 1)
     /// The claims that a pod with `resourceClaims` has.
     var claims: [PreparedClaim] = []
+    /// The name of an image volume that is never mounted.
+    var missingImageVolume: String?
     /// What a claim named `local` leads to. Any other is a CSI volume with the claim's name.
     private let local = ClaimedVolume(path: "/storage/local", origin: .provisioned)
     private var timers: [AgentTimer: MonotonicTime] = [:]
@@ -151,7 +153,9 @@ struct CoreFixture {
         let uid: String = pod.uid
         switch work {
         case .resolveVolumes: return [.volumesResolved(.success(resolve(pod.withUsedVolumes)))]
-        case .layOutVolumes: return [.volumesLaidOut(failure: nil)]
+        case .layOutVolumes:
+            if let missingImageVolume { return [.imageMissing(volume: missingImageVolume)] }
+            return [.volumesLaidOut(failure: nil)]
         case .readClaims: return [.claimsRead(.success(claims))]
         case .runSandbox:
             let sandbox = PodSandbox(

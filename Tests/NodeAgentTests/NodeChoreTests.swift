@@ -112,7 +112,7 @@ import Testing
                 let sample = PullSample(downloadedBytes: Int64(min(minute, 10)), freeBytes: 0)
                 #expect(
                     answer(.pullSampled(ticket: ticket, sample))
-                        == (minute == minutes ? ["cancel"] : []))
+                        == (minute == minutes ? ["cancel", "rotateMirrors"] : []))
             }
             node.pass(seconds: 20)
             #expect(answer(.imageFound(ticket: ticket + 1, .success(.absent))) == ["pullImage"])

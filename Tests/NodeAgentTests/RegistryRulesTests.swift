@@ -84,7 +84,8 @@ import Testing
         #expect(!error.description.contains("hush"))
     }
 
-    @Test func `Each host is reached in its turn, with its own login alone`() throws {
+    @Test(arguments: 0...3)
+    func `Each host is reached in its turn, with its own login alone`(stalls: Int) throws {
         for seed in UInt64(0)..<100 {
             var random = SeededRandom(seed: seed)
             let mirrors = ["a.test", "b.test", "c.test"].shuffled(using: &random)
@@ -92,22 +93,25 @@ import Testing
             let hosts: [String] = mirrors + ["r.test"]
             let guarded: [String] = hosts.filter { _ in random.chance(1, in: 2) }
             let key: String = random.chance(1, in: 2) ? "r.test" : "'*'"
-            let rules: RegistryRules = try rules(
+            var rules: RegistryRules = try rules(
                 "mirrors: {\(key): {endpoint: \(Array(mirrors))}}\nconfigs:\n"
                     + guarded.map { "  \($0): {auth: {username: \($0)}}\n" }.joined())
+            if stalls > 0 { rules.rotations["r.test"] = stalls }
             let files: [String: String] = rules.hostFiles
             var reached: [String] = []
             for attempt in try attempts(rules, "r.test/web") {
                 let file: String = try #require(files[attempt.image.registry] ?? files["_default"])
                 let named: [String] = file.matches(of: /\w\.test/).map { String($0.0) }
-                for host in named + (file.hasPrefix("server") ? [] : ["r.test"]) {
+                let server = named.prefix(file.hasPrefix("server") ? 1 : 0)
+                for host in named.dropFirst(server.count) + [server.first ?? "r.test"] {
                     let isSent: Bool = attempt.audience?.contains(host) != false
                     let user: String? = isSent ? attempt.login?.user : nil
                     #expect(user == (guarded.contains(host) ? host : nil), "seed \(seed)")
                     reached.append(host)
                 }
             }
-            #expect(reached == hosts, "seed \(seed)")
+            let expected = hosts.indices.map { hosts[($0 + stalls) % hosts.count] }
+            #expect(reached == expected, "seed \(seed)")
         }
     }
 }

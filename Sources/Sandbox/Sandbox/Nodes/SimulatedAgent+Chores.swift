@@ -20,6 +20,8 @@ extension SimulatedAgent {
         guard let machine: SimulatedMachine = node.machine else {
             preconditionFailure("a node without a machine has no images, readings or tokens")
         }
+        // A simulated node has no mirrors.
+        if case .rotateMirrors = chore { return }
         if case .pullImage(let ticket, _, _) = chore { machine.downloads[ticket] = 0 }
         // The world moves on both before the work and before its answer.
         later(timeline.jitter(500)) {
@@ -39,6 +41,7 @@ extension SimulatedAgent {
         case .pullImage(let ticket, let name, _):
             download(name, ticket, machine, isStalled: false)
             return nil
+        case .rotateMirrors: return nil
         case .takeInventory(let names):
             var inventory = RuntimeInventory()
             inventory.needed = names

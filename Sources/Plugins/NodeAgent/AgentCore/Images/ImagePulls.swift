@@ -123,6 +123,7 @@ struct ImagePulls: Sendable {
         guard let minutes, !NodeMutant.isOn(.stalledPullWaits) else { return }
         history[uid, default: [:]][name, default: History()].stalls += 1
         outputs.append(.effect(.cancelImageWork(ticket: ticket)))
+        outputs.append(.effect(.chore(.rotateMirrors(image: name, pullBegun: request.since))))
         pulled(ticket, .failure(.other("no progress in \(minutes) minutes")))
     }
 

@@ -71,13 +71,17 @@ extension PodLifecycle {
         return fail(RuntimeError("Terminated", message), now: now)
     }
 
-    /// The step includes the pod's devices. `reason` is that of the failure's event.
+    /// The step includes the pod's devices. `reason` is that of the failure's event, except that
+    /// `ErrImagePull` gives a `FailedMount` with the back-off of a pull.
     public mutating func volumesPrepared(
         failure: String?, reason: String = "FailedMount", now: MonotonicTime
     ) -> [PodAction] {
         let wasRefresh: Bool = exchange(&isRefreshingVolumes, with: false)
+        let isPull = reason == "ErrImagePull"
         if !wasRefresh {
-            let step: Step = failure.map { .failed(message: $0, retryAt: retry(now)) } ?? .done
+            let step: Step =
+                failure.map { .failed(message: $0, retryAt: isPull ? retryPull(now) : retry(now)) }
+                ?? .done
             if debugVolumes == .underWay {
                 debugVolumes = step
                 if step == .done { readyDebugVolumes = askedDebugVolumes }
@@ -95,7 +99,8 @@ extension PodLifecycle {
                 ?? now.advanced(milliseconds: isStale ? 0 : Self.volumeRefreshMilliseconds)
         }
         guard let failure, reason != RuntimeError.interrupted else { return advance(now: now) }
-        return [.event(PodEvent(reason, failure, isWarning: true))] + advance(now: now)
+        let event = PodEvent(isPull ? "FailedMount" : reason, failure, isWarning: true)
+        return [.event(event)] + advance(now: now)
     }
 
     public mutating func sandboxStarted(ip: String, ipv6: String = "", now: MonotonicTime)
@@ -312,6 +317,12 @@ extension PodLifecycle {
             return [.event(PodEvent("Killing", text, container: name))]
                 + stop(index, graceSeconds: grace, announced: false, now: now)
         }
+    }
+
+    private mutating func retryPull(_ now: MonotonicTime) -> MonotonicTime {
+        volumePullFailures += 1
+        return now.advanced(
+            milliseconds: ContainerRecord.backoffMilliseconds(step: volumePullFailures))
     }
 
     /// The first retries are quick: what a new pod lacks is often being created beside it.

@@ -67,6 +67,7 @@ public struct PodLifecycle: Sendable {
     public var features: RuntimeFeatures = RuntimeFeatures()
     /// Failed steps in a row, for their back-off.
     var stepFailures: Int = 0
+    var volumePullFailures: Int = 0
     var advancedAt: MonotonicTime?
     public var endingSince: MonotonicTime?
     /// How long the pod had been active before this agent saw it.

@@ -8,6 +8,8 @@ package enum Chore: Sendable {
     case findImage(ticket: Int, String, for: Object)
     /// `pulled`, and until then `pullSampled` every few seconds.
     case pullImage(ticket: Int, String, for: Object)
+    /// No answer. A pull of this image has stalled, so later ones begin at another mirror.
+    case rotateMirrors(image: String, pullBegun: MonotonicTime)
     /// `inventory`. The names are those of the images that pods ask for.
     case takeInventory(names: Set<String>)
     /// `containersRemoved`. Their logs go too.

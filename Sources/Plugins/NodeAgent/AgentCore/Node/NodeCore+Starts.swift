@@ -106,7 +106,9 @@ extension NodeCore {
             pods[uid]?.starts[name]?.image = image
             continueStart(of: name, in: uid, .success(.done))
         case .finished(let uid, .volume, .failure(var error)):
-            if error.reason != RuntimeError.interrupted { error.reason = "FailedMount" }
+            if ![RuntimeError.interrupted, "ErrImagePull"].contains(error.reason) {
+                error.reason = "FailedMount"
+            }
             resumeSetup(of: uid, after: .shell, failure: error)
         case .finished(let uid, .volume(let name), .success(let image)):
             sweep?.spared.insert(image.id)

@@ -19,6 +19,9 @@ extension NodeAgent {
             } by: {
                 await self.samplePull(ticket, until: isCancelled)
             }
+        case .rotateMirrors(let image, let begun):
+            runtime.images?.rotateMirrors(of: image, pullBegun: begun)
+            return nil
         case .takeInventory(let names): return .inventory(await takeInventory(names))
         case .removeContainers(let dead):
             for container in dead { await runtime.removeContainer(container.id) }

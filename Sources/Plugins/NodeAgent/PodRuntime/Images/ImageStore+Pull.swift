@@ -1,4 +1,5 @@
 package import AgentCore
+package import Basics
 import CRIClient
 import Host
 
@@ -29,6 +30,12 @@ extension ImageStore {
             }
         }
         throw CommandError(failures.joined(separator: "; "))
+    }
+
+    /// After a stall: later pulls from the image's registry begin at its next mirror.
+    package func rotateMirrors(of name: String, pullBegun: MonotonicTime) {
+        guard let registry = ImageReference(name)?.registry else { return }
+        registries?.stalls.withLock { $0.note(registry, begun: pullBegun, now: .now()) }
     }
 
     private func request(_ name: String, login: RegistryLogin?, audience: String?) async throws

@@ -9,6 +9,7 @@ package final class RegistryFiles: Sendable {
     private let folder: String
     /// The registries on the host from which an isolated cluster has pulled. Also guards the files.
     private let onHost: Locked<Set<String>> = Locked([])
+    let stalls: Locked<RegistryStalls> = Locked(RegistryStalls())
 
     package init(flags: [RegistryMirror], file: String?, folder: String) {
         (self.flags, self.file, self.folder) = (flags, file, folder)
@@ -29,6 +30,7 @@ package final class RegistryFiles: Sendable {
             where rules.mirrors[name] == nil && rules.access[name]?.tlsSettings.isEmpty != false {
                 rules.mirrors[name] = .init(endpoints: [RegistryEndpoint(name)].compactMap { $0 })
             }
+            rules.rotations = stalls.withLock { $0.counts(now: .now()) }
             let wanted: [String: String] = rules.hostFiles
             for (name, text) in wanted {
                 try ContainerdFiles.keep(text, at: "\(folder)/\(name)/hosts.toml")

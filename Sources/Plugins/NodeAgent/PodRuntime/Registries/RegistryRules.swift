@@ -50,6 +50,8 @@ package struct RegistryRules: Sendable {
     /// Both are by registry, where `*` stands for those without an entry.
     var mirrors: [String: Mirrors] = [:]
     var access: [String: Access] = [:]
+    /// By registry: how often its first place has been moved to the end.
+    package var rotations: [String: Int] = [:]
 
     /// Whether an image has this name only while it is pulled.
     package static func isAlias(_ name: String) -> Bool {
@@ -62,13 +64,14 @@ package struct RegistryRules: Sendable {
         let repository: String =
             route.rewrites.map { $0.apply(to: image.repository) }.first { $0 != image.repository }
             ?? image.repository
-        var result: [Attempt] = []
+        var places: [[Attempt]] = []
         func add(_ name: ImageReference, at endpoints: [RegistryEndpoint]) {
             let known: RegistryEndpoint? = endpoints.first { access[$0.registry]?.login != nil }
-            if login != nil || known == nil { result.append(Attempt(image: name, login: login)) }
-            guard let known else { return }
-            result.append(
-                Attempt(image: name, login: access[known.registry]?.login, audience: known.url))
+            let given = login != nil || known == nil ? Attempt(image: name, login: login) : nil
+            let listed = known.map {
+                Attempt(image: name, login: access[$0.registry]?.login, audience: $0.url)
+            }
+            places.append([given, listed].compactMap { $0 })
         }
         for endpoint in route.aliased {
             // A registry ignores empty parts of a path.
@@ -81,13 +84,14 @@ package struct RegistryRules: Sendable {
             add(name, at: [endpoint])
         }
         add(image, at: route.walked.compactMap { $0 ?? RegistryEndpoint(image.registry) })
-        return result
+        return rotated(places, for: image.registry).flatMap { $0 }
     }
 
     /// The texts of containerd's `hosts.toml` files, by folder. They hold no password.
     package var hostFiles: [String: String] {
         var files: [String: String] = [:]
-        for registry in Set(mirrors.keys).union(access.keys) {
+        let reordered = rotations.keys.filter { route(of: $0).walked.count > 1 }
+        for registry in Set(mirrors.keys).union(access.keys).union(reordered) {
             let route: Route = route(of: registry)
             files[registry == "*" ? "_default" : registry] = hostFile(route.walked, of: registry)
             for endpoint in route.aliased {
@@ -105,8 +109,14 @@ package struct RegistryRules: Sendable {
         let guarded = Set(all.map { $0?.registry ?? registry }).filter { access[$0]?.login != nil }
         let count: Int = entry.rewrites.isEmpty && guarded.count <= 1 ? all.count : 1
         return Route(
-            aliased: all.dropLast(count).compactMap { $0 }, walked: all.suffix(count),
+            aliased: all.dropLast(count).compactMap { $0 },
+            walked: rotated(all.suffix(count), for: registry),
             rewrites: entry.rewrites)
+    }
+
+    private func rotated<Place>(_ places: [Place], for registry: String) -> [Place] {
+        let first = (rotations[registry] ?? 0) % max(places.count, 1)
+        return Array(places[first...] + places[..<first])
     }
 
     /// containerd tries each `host` table in order, and the `server` last.
@@ -116,12 +126,17 @@ package struct RegistryRules: Sendable {
             return (endpoint == nil ? "" : "override_path = true\n")
                 + (endpoint?.scheme == "http" ? "" : own?.tlsSettings ?? "")
         }
-        var last: RegistryEndpoint? = endpoints.last ?? nil
-        if last == nil, access[registry]?.tlsSettings.isEmpty == false {
-            // On loopback, containerd would choose plain HTTP.
-            last = RegistryEndpoint("https://" + registry)
+        // On loopback, containerd would choose plain HTTP.
+        let needsTLS = access[registry]?.tlsSettings.isEmpty == false
+        let itself = RegistryEndpoint((needsTLS ? "https://" : "") + registry)
+        let last = endpoints.last.flatMap { $0 } ?? (needsTLS ? itself : nil)
+        var earlier: [RegistryEndpoint] = []
+        // The registry may also be listed as a mirror, and TOML allows no table twice.
+        for endpoint in endpoints.dropLast().compactMap({ $0 ?? itself })
+        where !earlier.contains(endpoint) {
+            earlier.append(endpoint)
         }
-        let tables: [String] = endpoints.dropLast().compactMap { $0 }.map {
+        let tables: [String] = earlier.map {
             "[host.\"\($0.url)\"]\n" + settings($0)
         }
         return (last.map { "server = \"\($0.url)\"\n" } ?? "") + settings(last)
