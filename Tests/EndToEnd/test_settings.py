@@ -56,6 +56,28 @@ class OneMachine(unittest.TestCase):
         self.martlet("start", "--forget", "history-retention")
         self.assertEqual(self.value("history-retention"), "")
 
+    def test_a_start_without_a_retention_flag_names_it(self):
+        self.start("--history-retention=7d")
+        self.assertIn("last ran with --history-retention=7d", self.restart())
+
+    def test_a_file_turns_a_switch_off_unless_a_flag_turns_it_on(self):
+        self.start("--backup-volumes")
+        file = pathlib.Path(self.cluster.scratch, "config.yaml")
+        file.write_text("backup-volumes: false\n")
+        self.restart(f"--config={file}")
+        self.assertEqual(self.value("backup-volumes"), "")
+        self.restart(f"--config={file}", "--backup-volumes")
+        self.assertEqual(self.value("backup-volumes"), "true")
+
+    def test_a_snapshot_of_simulated_nodes_restores_their_runtime(self):
+        self.cluster = Cluster(replicas=1, flags=["--runtime=simulated"])
+        self.addCleanup(self.cluster.close)
+        self.cluster.up()
+        file, target = (pathlib.Path(self.cluster.scratch, name) for name in ("saved", "new"))
+        self.martlet("store", "snapshot", "save", file)
+        run([MARTLET, "store", "snapshot", "restore", file, "--data-dir", target])
+        self.assertIn('"simulated"', (target / "runtime.json").read_text())
+
     def test_changes_need_no_restart_and_bad_ones_change_nothing(self):
         self.start()
         for command, reason in [

@@ -10,7 +10,7 @@ from checks.graph import Graph, Target, owner, reachable
 INPUTS = {
     "Sources/Programs/martlet-shim": "NodeAgentTests",
     "Tests/Stories": "RaftTests",
-    "docs/etcd-flags.md": "CLITests",
+    "docs/etcd-flags.md": "EtcdMemberTests",
     "fuzz/Corpus": "FuzzTargetsTests",
     "fuzz/FailCases": "FuzzTargetsTests",
     "tools/comparisons/manifests": "ExtremeValuesTests",

@@ -56,13 +56,15 @@ enum ConfigFile {
             let isSwitch: Bool = flag["kind"] == "flag"
             let isList: Bool = flag["isRepeating"] == true
             let values: [JSON] = (isList ? member.value.arrayValue : nil) ?? [member.value]
+            let opposite: String? = Self.opposite(of: member.key, among: flags)
+            if let opposite, given.contains(opposite) { continue }
             for value in values where given.isDisjoint(with: names(of: flag)) {
                 var text: String? = value.stringValue
                 if text == nil, !value.isNull {
                     text = written(member.key, in: lines) ?? value.intValue?.description
                 }
                 if isSwitch, let isOn = value.boolValue {
-                    if isOn { result.append("--" + member.key) }
+                    if let name = isOn ? member.key : opposite { result.append("--" + name) }
                 } else if !isSwitch, let text, !text.isEmpty {
                     result.append("--\(member.key)=\(text)")
                 } else {
@@ -91,6 +93,13 @@ enum ConfigFile {
         flag["names"]?.elements.filter { $0["kind"] == "long" }.compactMap {
             $0["name"]?.stringValue
         } ?? []
+    }
+
+    /// The other name of a switch that has a `no-` form.
+    private static func opposite(of name: String, among flags: [JSON]) -> String? {
+        let other = name.hasPrefix("no-") ? String(name.dropFirst(3)) : "no-" + name
+        return flags.contains { $0["kind"] == "flag" && names(of: $0).contains(other) }
+            ? other : nil
     }
 
     /// The value of a key as it is written. YAML would read `010` as 8 and `no` as false.

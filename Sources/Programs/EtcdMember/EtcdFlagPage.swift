@@ -12,7 +12,7 @@ public enum EtcdFlagPage {
     private static let head = """
         # etcd flags for `martlet server`
 
-        Without `--replica`, `martlet server` runs one store member configured by etcd's flags:
+        Given etcd's flags, `martlet server` runs one store member:
 
         ```
         martlet server --name infra1 --data-dir infra1.etcd \\

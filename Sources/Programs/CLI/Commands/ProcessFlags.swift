@@ -15,7 +15,10 @@ struct ProcessFlags<Scope: FlagScope>: ParsableArguments {
         ]
     }
 
-    @Option(help: ArgumentHelp("YAML file whose keys are this command's flags.", valueName: "file"))
+    @Option(
+        help: ArgumentHelp(
+            "YAML file whose keys are flags, except those that only `martlet start` has.",
+            valueName: "file"))
     var config: String?
 
     @Option(help: "Least severe messages to log: info, warning or error.")

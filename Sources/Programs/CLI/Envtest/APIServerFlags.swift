@@ -54,7 +54,10 @@ package struct APIServerFlags {
         let names: [String] = handled + accessPrefixes.map { $0.hasSuffix("-") ? $0 + "*" : $0 }
         let lines: [String] =
             names.map { "  --" + $0 } + ignored.map { "  --\($0) is ignored: \($1)" }
-        return lines.sorted().joined(separator: "\n")
+        // envtest would ask for an insecure port if it found that flag.
+        let values: [String] = fixed.filter { $0.key != "insecure-port" }
+            .map { "  --\($0) must be \($1)" }
+        return (lines + values).sorted().joined(separator: "\n")
     }
 
     package let process: TestServerProcess

@@ -22,13 +22,13 @@ enum StandIn: String, CaseIterable {
             self == .etcd
             ? "It takes etcd's flags (docs/etcd-flags.md)."
             : "It takes these of kube-apiserver's flags:\n" + APIServerFlags.help
-        return "Martlet \(MartletVersion.text) in the place of \(rawValue), for tests. \(flags)"
+        return "Martlet \(MartletVersion.own) in the place of \(rawValue), for tests. \(flags)"
     }
 
     /// Runs until a signal comes.
     func run(_ arguments: [String]) async throws {
         if arguments.contains("--help") || arguments.contains("-h") { return say(help) }
-        if arguments.contains("--version") { return say("martlet \(MartletVersion.text)") }
+        if arguments.contains("--version") { return say(MartletVersion.text) }
         try await reportingErrors {
             let stop = StopLatch()
             StopSignals.whenRaised { stop.raise() }

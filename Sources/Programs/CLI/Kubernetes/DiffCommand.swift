@@ -43,6 +43,7 @@ struct DiffCommand: AsyncParsableCommand {
             if index == direct, index > 0 { out.append("\nother changes, such as by controllers:") }
             var line: String = ChangeText.heading(change, ChangeText.text(change["operation"]))
             if index < direct {
+                if change["operation"] == "created" { line += ", last written" }
                 line += " by \(ChangeText.text(change["user"])) at \(ChangeText.time(change))"
             }
             out.append(line)

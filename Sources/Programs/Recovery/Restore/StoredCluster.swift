@@ -153,12 +153,18 @@ package struct StoredCluster {
     /// Gives a directory without a runtime that of the stored nodes. Returns notes.
     func adoptRuntime(_ directory: DataDirectory, own: String?) throws -> [String] {
         guard !Files.exists(directory.path + "/runtime.json") else { return [] }
-        let known: [String: String] = runtimes.filter { !$0.value.isEmpty }
+        var known: [String: String] = runtimes.filter { !$0.value.isEmpty }
+        let real: [String: String] = known.filter { !$0.value.hasPrefix("simulated:") }
+        if own != nil || !real.isEmpty { known = real }
         let version: String? = own.flatMap { known[$0] } ?? known.min { $0.key < $1.key }?.value
         var settings = RuntimeSettings()
         switch version?.prefix(while: { $0 != ":" }) {
         case "martlet"?: return []
         case nil where own == nil: return []
+        case "simulated"?:
+            settings.kind = .simulated
+            try settings.write(to: directory)
+            return []
         case "containerd"?, nil: settings.kind = .containerd
         default: settings.kind = .cri
         }

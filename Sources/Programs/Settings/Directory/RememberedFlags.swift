@@ -75,11 +75,7 @@ package struct RememberedFlags: Sendable, Equatable {
 
     /// Names the flags that the directory last ran with, and that are not among these.
     package func note(after directory: DataDirectory) -> String? {
-        var kept: Set<String> = Self.names(in: flags)
-        // The store keeps these, unless it runs without Kubernetes.
-        if (try? directory.readLayout())?.isStoreOnly == false {
-            kept.formUnion(["history-retention", "volume-trash-retention"])
-        }
+        let kept: Set<String> = Self.names(in: flags)
         let dropped: [String] = (try? RememberedFlags(directory))?.flags(except: kept) ?? []
         guard !dropped.isEmpty else { return nil }
         return "note: this cluster last ran with \(dropped.joined(separator: " "))"
