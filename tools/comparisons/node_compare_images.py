@@ -35,6 +35,9 @@ stop() {
   trap '' TERM USR1; note signal "$1"; : >"/out/$NAME.live"
   # A sidecar's hook must not wait for this container's end.
   test ! -e /out/deleted || for other in $AWAITS; do await grep -q "^$other preStop" /out/log; done
+  # The kernel kills a debugger with its target, which would race with the agent's signal to it.
+  if test -e /out/ending && test -e "/out/$NAME.debugger"
+  then await test ! -e "/proc/$(cat "/out/$NAME.debugger")"; fi
   # Time for an agent to signal a sidecar too early.
   sleep 0.3; note exit; exit "$STOP_CODE"
 }
@@ -46,6 +49,7 @@ leave() {
 }
 if test "$ROLE" = stubborn; then trap '' TERM USR1
 else trap 'stop TERM' TERM; trap 'stop USR1' USR1; fi
+rm -f "/out/$NAME.debugger"; test -z "$TARGET" || echo $$ >"/out/$TARGET.debugger"
 look; note start; : >"/out/$NAME.fresh"; : >"/out/$NAME.up"
 case $ROLE in
   flaky) test -e "/out/$NAME.failed" || { : >"/out/$NAME.failed"; leave; exit 3; }; leave; exit ;;

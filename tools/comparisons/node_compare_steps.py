@@ -269,17 +269,19 @@ class Attempt:
             twin.status(name).get("resources", {}).get("requests", {}).get("cpu") == "20m")
 
     def debug(self, twin: Twin, name: str) -> None:
+        target = name if self.scenario.seed % 2 else ""
         own = {"NAME": "debug", "ROLE": "stubborn" if self.scenario.is_stubborn else "serves",
-               "STOP_CODE": "0"}
+               "STOP_CODE": "0", "TARGET": target}
         container = {
             "name": "debug", "image": PLAIN,
             "env": [{"name": key, "value": value} for key, value in own.items()],
             "volumeMounts": [{"name": "out", "mountPath": "/out"}],
-            **({"targetContainerName": name} if self.scenario.seed % 2 else {})}
+            **({"targetContainerName": target} if target else {})}
         twin.patch({"spec": {"ephemeralContainers": [container]}}, "/ephemeralcontainers")
         twin.specs["debug"] = {**container, "restartPolicy": "Never"}
 
     def deadline(self, twin: Twin, name: str) -> Condition:
+        (twin.out / "ending").touch()
         twin.patch({"spec": {"activeDeadlineSeconds": 1}})
         return Twin.has_ended
 
@@ -292,6 +294,7 @@ class Attempt:
             if "deletionTimestamp" not in twin.pod["metadata"]:
                 twin.note("delete")
                 (twin.out / "deleted").touch()
+                (twin.out / "ending").touch()
                 twin.written = self.site.send("DELETE", twin.path)
 
     def while_away(self) -> None:
