@@ -33,6 +33,39 @@ class Images(PodTools, unittest.TestCase):
         cls.addClassCleanup(cls.cluster.stop)
         cls.cluster.up()
 
+    def test_a_second_shim_of_a_pod_survives_the_removal_of_another_pod(self):
+        # On a busy host, containerd gives up on a pod's shim and starts one for the next container.
+        script = "until test -e /tmp/end; do sleep 0.1; done"
+        self.create(pod("split", container(script), container(IDLE, "second"),
+                        initContainers=[container(script, "gate")]),
+                    pod("other", container("true")))
+        self.addCleanup(self.cluster.kubectl, "delete", "pod", "split")
+
+        def running(name):
+            status = self.status("split")
+            return [one["containerID"].split("//")[1]
+                    for one in status["initContainerStatuses"] + status["containerStatuses"]
+                    if one["name"] == name and "running" in one["state"]]
+
+        def end(name):
+            self.cluster.kubectl("exec", "split", "-c", name, "--", "touch", "/tmp/end",
+                                 check=False)
+
+        [gate] = self.until("split", lambda: running("gate"))
+        [bundle] = pathlib.Path("/run/martlet").glob(f"*/state/*.task/k8s.io/{gate}")
+        # containerd 2 has no such file, and does not look for the shim again.
+        for address in bundle.glob("address"):
+            os.unlink(address.read_text().removeprefix("unix://"))
+        end("gate")
+        self.until("split", lambda: running("second") and running("main"))
+        end("main")
+        self.until("split", lambda: not running("main"))
+        self.finished("other")
+        self.cluster.kubectl("delete", "pod", "other")
+        self.create(pod("later", container("true")))
+        self.finished("later")
+        self.cluster.kubectl("exec", "split", "-c", "second", "--", "true")
+
     def test_unused_images_give_way_to_a_pull(self):
         # Each is on the disk twice: as its layers, and unpacked.
         for name in "old", "new":

@@ -166,7 +166,8 @@ public final class Containerd: Sendable {
         Files.remove(files.socketLink)
     }
 
-    /// The shims of this containerd whose bundle is deleted or is that pod's, by sandbox id.
+    /// The shims of this containerd whose bundle is deleted or is that pod's, by the bundle's id.
+    /// None of them runs a process of another pod.
     func leftoverShims(after uid: String) -> [String: Int32] {
         var found: [String: Int32] = [:]
         for pid in Files.kernelEntries("/proc").compactMap({ Int32($0) })
@@ -179,7 +180,12 @@ public final class Containerd: Sendable {
                 }), bundle.map({ PodCgroups.isNamed(pod: uid, in: $0) }) != false,
                 let id: String = words.drop(while: { $0 != "-id" }).dropFirst().first
             else { continue }
-            found[id] = pid
+            // A busy containerd may start a second shim for a pod, in the bundle of a container.
+            // That shim goes on running the pod's later containers after the bundle is deleted.
+            let isInUse: Bool = (ProcessTable().children[pid] ?? []).contains {
+                !PodCgroups.isNamed(pod: uid, in: Files.kernelText("/proc/\($0)/cgroup") ?? "")
+            }
+            if bundle != nil || !isInUse { found[id] = pid }
         }
         return found
     }

@@ -5,7 +5,7 @@ import Host
 public struct ProcessTable {
     private var usages: [Int32: ComputeUsage] = [:]
     private var parents: [Int32: Int32] = [:]
-    private var children: [Int32: [Int32]] = [:]
+    public private(set) var children: [Int32: [Int32]] = [:]
 
     public init() {
         let pageBytes = Int64(sysconf(Int32(_SC_PAGESIZE)))
