@@ -13,8 +13,8 @@ finish() {
     if [ "$status" -ne 0 ]; then
         journalctl -n 20 -u martlet-server --no-pager
         podman logs --tail 20 martlet || true
-        find /var/lib/martlet /var/lib/containers/storage/volumes \( -name agent.log -o -name network.log \) \
-            -exec tail -n 15 {} + || true
+        find /var/lib/{martlet,containers/storage/volumes,docker/volumes} /home /root \
+            \( -name agent.log -o -name network.log \) -exec tail -n 15 {} + || true
     fi
     echo "guest exit status $status"
     poweroff -ff
@@ -86,6 +86,14 @@ remove_service() {
 start_pod() {
     kubectl create -f pods.yaml -l "app=$1"
     kubectl wait --for=condition=Ready --timeout=15m "pod/$1"
+}
+
+# sql QUERY: asks the StatefulSet db of pods.yaml.
+sql() { kubectl exec db-0 -- psql -Atc "$1"; }
+
+await_database() {
+    kubectl wait '--for=jsonpath={.status.readyReplicas}=1' --timeout=15m statefulset/db
+    eventually sql 'select 1'
 }
 
 # cgroup_of POD: the folder of its first container.

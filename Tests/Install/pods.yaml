@@ -45,7 +45,12 @@ spec:
             - {name: PGDATA, value: /data/pg}
             - {name: PGHOST, value: 127.0.0.1}
             - {name: PGUSER, value: postgres}
-          command: [sh, -ec, "[ -e /data/pg ] || cp -a /usr/empty /data/pg; exec postgres -k '' -h 127.0.0.1"]
+          command:
+            - sh
+            - -ec
+            - |
+              [ -e /data/pg ] || { cp -r /usr/empty /data/pg; chmod 700 /data/pg; }
+              exec postgres -k '' -h 127.0.0.1
           lifecycle:
             preStop:
               exec:

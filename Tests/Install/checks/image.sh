@@ -32,5 +32,5 @@ check() {
     podman start martlet
     eventually count_ready 2
     eventually answers 127.0.0.1:8080
-    podman rm -f -t 0 martlet
+    podman rm -fv -t 0 martlet
 }

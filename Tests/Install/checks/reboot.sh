@@ -1,27 +1,7 @@
 #!/bin/bash
 # PostgreSQL through shutdowns of a new installation. Its preStop hook adds a row each time.
 
-# The host's PostgreSQL, and an empty database: making one takes long under emulation.
-prepare() {
-    need postgresql
-    local bin to=$2/postgres empty
-    bin=$(printf '%s\n' /usr/lib/postgresql/*/bin | sort -V | tail -n 1)
-    mkdir "$to"
-    ldd "$bin"/{postgres,psql} | grep -o '/[^ :]*' | sort -u | xargs cp -L --parents -t "$to"
-    cp -r --parents /usr/share/postgresql/*/timezonesets /usr/share/zoneinfo/Etc "$to"
-    mkdir "$to/${bin%bin}lib"
-    ln -s "$bin" "$to/usr/postgres"
-    empty=$(runuser -u nobody -- mktemp -d -p /tmp)
-    (cd / && TZ=Etc/UTC runuser -u nobody -- "$bin/initdb" -NU postgres -A trust --no-locale "$empty" >/dev/null)
-    mv "$empty" "$to/usr/empty"
-}
-
-sql() { kubectl exec db-0 -- psql -Atc "$1"; }
-
-await_database() {
-    kubectl wait '--for=jsonpath={.status.readyReplicas}=1' --timeout=15m statefulset/db
-    eventually sql 'select 1'
-}
+prepare() { Tests/Install/copy-postgres "$2/postgres"; }
 
 is_locked() { systemd-inhibit --list | grep '^Martlet .* delay' >/dev/null; }
 
