@@ -11,7 +11,7 @@ package import Settings
 import Supervisor
 
 /// One host of a cluster of several: prepares its data directory and supervises its processes.
-package struct JoinedHost {
+package struct JoinedHost: Sendable {
     private let directory: DataDirectory
     private let options: HostOptions
     package var objects: StartObjects = StartObjects()
@@ -44,7 +44,10 @@ package struct JoinedHost {
             say("the node stays NotReady until \(folder) holds a CNI configuration")
         }
         try RuntimeSettings.read(directory).lowerOOMScore()
-        let outcome = Result { try supervise(setup.host, manifests) }
+        // With one processor, tasks have a single thread, and the supervisor starts some.
+        let outcome = try await onThread { [host = setup.host] in
+            Result { try supervise(host, manifests) }
+        }
         if (try? outcome.get()) != true { await ServiceRestart(directory).endLeftovers() }
         do {
             _ = try outcome.get()
