@@ -83,15 +83,16 @@ public final class ClusterSimulation {
         if violation == nil { await heal() }
         if violation == nil { await converge() }
         if violation == nil { await checkNewLeaders() }
-        if usesHistory, !options.without.contains(Action.plan.rawValue) {
-            var random = SeededRandom(seed: options.seed)
-            if violation == nil { await act(.plan, &random) }
-        }
         if usesHistory, options.seed % 8 == 3, !options.without.contains(Action.undo.rawValue),
             violation == nil
         {
             await pruneRestoredClaimInUse()
             if violation == nil { await converge() }
+        }
+        // This comes last, because its change may cordon a node or ask for more than any node has.
+        if usesHistory, !options.without.contains(Action.plan.rawValue) {
+            var random = SeededRandom(seed: options.seed)
+            if violation == nil { await act(.plan, &random) }
         }
         outcome.counts["seconds"] = timeline.milliseconds / 1_000
         timeline.clear()
