@@ -105,8 +105,20 @@ extension ClusterSimulation {
         check(second, undoes: deed)
         for old in first.before.judged where !old.endsByItself && old.kind != .persistentVolumeClaim
         {
+            if hasExpired(old, after: first, before: second) { continue }
             checkReturn(of: old, from: first.before, second, rule: "redo")
         }
+    }
+
+    /// Whether the first undo left the object and its owners alone, and they then ended by
+    /// themselves, as a Job with a time to live does.
+    private func hasExpired(_ object: Object, after first: Undoing, before second: Undoing) -> Bool
+    {
+        let owners = object.ownerReferences.compactMap { first.before.object(uid: $0.uid) }
+        return !owners.isEmpty && owners.allSatisfy(\.endsByItself) && second.before.dooms(object)
+            && (owners + [object]).allSatisfy {
+                first.after.object(uid: $0.uid)?.revision == $0.revision && !first.after.dooms($0)
+            }
     }
 
     /// No claim loses its volume, unless that was decided before.
