@@ -86,15 +86,8 @@ package struct HostReset {
 
     /// Throws if a mount would stop the directory's deletion halfway. Blocking.
     package static func requireNoMounts(below directory: DataDirectory) throws {
-        let inside: String = (Files.resolved(directory.path) ?? directory.path) + "/"
-        let table: Bytes = try Files.read("/proc/self/mountinfo", bytesMax: .max)
-        for line in table.split(separator: 0x0a) {
-            let field: ArraySlice<UInt8> = line.split(separator: 0x20).dropFirst(4).first ?? []
-            var path = String(decoding: field, as: UTF8.self)
-            for (code, plain) in [("040", " "), ("011", "\t"), ("012", "\n"), ("134", "\\")] {
-                path = path.replacing("\\" + code, with: plain)
-            }
-            guard path.utf8.starts(with: inside.utf8) else { continue }
+        let folder = Files.resolved(directory.path) ?? directory.path
+        if let path = try MountTable().first(below: folder)?.point {
             throw CommandError(
                 "the store, keys and volumes are kept, because something is mounted at \(path);"
                     + " unmount it, which keeps its files, and run this again")

@@ -23,7 +23,7 @@ package struct ManifestScan: Sendable, Equatable {
         self.root = root
         read("", depth: 0)
         do {
-            let mounts = try MountPoints()
+            let mounts = try MountTable()
             for name in subfolders.keys + [""] {
                 fileSystems[name] = mounts.describe(root + "/" + name)
             }
@@ -102,5 +102,13 @@ package struct ManifestScan: Sendable, Equatable {
             }
         }
         return nil
+    }
+}
+
+extension MountTable {
+    /// The type and mount point of the file system that holds a folder. Unlike a device number,
+    /// they stay the same at a reboot. Blocking.
+    fileprivate func describe(_ folder: String) -> String? {
+        Files.resolved(folder).flatMap(holder(of:)).map { "\($0.type) \($0.escapedPoint)" }
     }
 }

@@ -161,7 +161,9 @@ public final class Containerd: Sendable {
         for id in (try? Files.entries(sandboxes)) ?? [] {
             _ = unsafe martlet_unmount("\(sandboxes)/\(id)/shm")
         }
-        guard Files.kernelText("/proc/self/mounts")?.contains(files.run) == false else { return }
+        let run = Files.resolved(files.run) ?? files.run
+        guard let mounts = try? MountTable(), !mounts.contains(run), mounts.first(below: run) == nil
+        else { return }
         Files.remove(files.run)
         Files.remove(files.socketLink)
     }

@@ -45,7 +45,7 @@ extension ExternalVolumes {
         endUpkeep(of: path)
         let target: String = local(path)
         let code: Int32 = try await host.runtime.fileWork.run(Self.work(at: target), of: pod) { _ in
-            guard try MountTable.contains(target) else { return 0 }
+            guard try MountTable().contains(target) else { return 0 }
             return unsafe martlet_unmount(target)
         }
         guard code == 0 else { throw FileError(operation: "unmount", path: target, code: code) }

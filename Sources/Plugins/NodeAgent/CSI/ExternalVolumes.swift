@@ -67,7 +67,7 @@ package final class ExternalVolumes: Sendable {
     func local(_ path: String) -> String { host.root + "/" + path }
 
     func isMounted(_ path: String) async throws -> Bool {
-        try await host.runtime.blocking { try MountTable.contains(self.local(path)) }
+        try await host.runtime.blocking { try MountTable().contains(self.local(path)) }
     }
 
     /// Makes one of the calls for volumes. `access` reads for the pod, and `isObsolete` ends those

@@ -11,12 +11,10 @@ public struct Cgroup: Sendable {
 
     /// The cgroup that each mount point shows. With v1, a container sees only its own subtree,
     /// although /proc/PID/cgroup has whole paths.
-    private static let subtrees: [Substring: Substring] = {
-        let mounts: String = Files.kernelText("/proc/self/mountinfo") ?? ""
-        var found: [Substring: Substring] = [:]
-        for line in mounts.split(separator: "\n") where line.contains(" - cgroup ") {
-            let fields: [Substring] = line.split(separator: " ")
-            if fields.count > 4, fields[3] != "/" { found[fields[4]] = fields[3] }
+    private static let subtrees: [String: String] = {
+        var found: [String: String] = [:]
+        for mount in (try? MountTable())?.entries ?? [] where mount.type == "cgroup" {
+            if mount.root != "/" { found[mount.point] = mount.root }
         }
         return found
     }()
