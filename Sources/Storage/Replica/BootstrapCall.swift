@@ -1,4 +1,5 @@
 import Basics
+import Host
 public import ReplicaCore
 
 /// Asks the other members, before a replica with an empty directory starts, whether their cluster
@@ -31,7 +32,7 @@ public enum BootstrapCall {
     ) throws(ReplicaFailure) -> Bootstrap.Outcome? {
         let directory = ReplicaDirectory(configuration.directory)
         // Until the port is free again.
-        let lock = try DirectoryLock(directory)
+        let lock = try HeldDirectory(directory)
         defer { withExtendedLifetime(lock) {} }
         var bootstrap = Bootstrap(
             clusterID: configuration.clusterID, name: configuration.name,

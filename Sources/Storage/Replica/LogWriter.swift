@@ -1,4 +1,5 @@
 import Basics
+import Host
 import Raft
 import ReplicaCore
 import WriteAheadLog

@@ -1,4 +1,5 @@
 public import Basics
+import Host
 public import Keyspace
 import NIOCore
 import NIOPosix
@@ -17,13 +18,13 @@ public final class Replica: Sendable {
     let transport: PeerTransport
     private let readers: WorkerPool
     let scrubber: ScrubService
-    private let lock: DirectoryLock
+    private let lock: HeldDirectory
     public let reporter: ReplicaReporter
 
     private init(
         _ configuration: ReplicaConfiguration, _ shared: ReplicaShared, _ thread: OSThread,
         _ logWriter: LogWriter, _ transport: PeerTransport, _ readers: WorkerPool,
-        _ scrubber: ScrubService, _ lock: DirectoryLock
+        _ scrubber: ScrubService, _ lock: HeldDirectory
     ) {
         self.transport = transport
         self.configuration = configuration
@@ -44,7 +45,7 @@ public final class Replica: Sendable {
         let shared = ReplicaShared()
         if configuration.isArchived { shared.archivedIndex = 0 }
         let directory = ReplicaDirectory(configuration.directory)
-        let lock = try DirectoryLock(directory)
+        let lock = try HeldDirectory(directory)
         var configuration = configuration
         configuration.settings.keyspace.countsCrashes = true
         configuration.settings.keyspace.budget = configuration.budget

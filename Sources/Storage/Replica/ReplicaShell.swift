@@ -1,5 +1,6 @@
 import Basics
 import Disks
+import Host
 import Keyspace
 import Raft
 import ReplicaCore

@@ -1,4 +1,5 @@
 import Basics
+import Host
 public import Keyspace
 import ReplicaCore
 import Synchronization

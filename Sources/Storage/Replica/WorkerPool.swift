@@ -1,4 +1,5 @@
 import Basics
+import Host
 
 /// A few threads for work that may block on the disk or page faults: reads of the keyspace.
 final class WorkerPool: Sendable {

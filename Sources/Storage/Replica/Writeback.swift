@@ -1,6 +1,7 @@
 package import Basics
 import CMartlet
 import Glibc
+import Host
 import Keyspace
 
 /// Writes the new end of a growing keyspace file to disk in small pieces.

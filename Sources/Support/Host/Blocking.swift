@@ -8,11 +8,10 @@ package func onThread<Value: Sendable>(
     _ body: @escaping @Sendable () throws -> Value
 ) async throws -> Value {
     try await withCheckedThrowingContinuation { continuation in
-        let code: Int32 = tryStartingThread("files") {
-            continuation.resume(with: Result(catching: body))
-        }
-        if code != 0 {
-            continuation.resume(throwing: CommandError("cannot start a thread: \(errnoText(code))"))
+        do {
+            _ = try OSThread.attempt("files") { continuation.resume(with: Result(catching: body)) }
+        } catch {
+            continuation.resume(throwing: error)
         }
     }
 }

@@ -1,4 +1,5 @@
 import Basics
+import Host
 
 /// Prepares batches of deltas and packed chunks on a thread that starts with the first one.
 final class Packer: Sendable {
@@ -14,7 +15,7 @@ final class Packer: Sendable {
     private struct Inner {
         var phase: Phase = .idle(doneAt: nil)
         var scan: PackingScan
-        var thread: WorkThread?
+        var thread: OSThread?
         /// Without such a revision ahead of the scan, nothing is searched for deltas.
         var largeUpdateAt: Int64 = 0
         var makesDeltas: Bool = false
@@ -73,7 +74,7 @@ final class Packer: Sendable {
     }
 
     func stop() {
-        var thread: WorkThread?
+        var thread: OSThread?
         inner.wakeAll { inner in
             inner.phase = .stopped
             swap(&thread, &inner.thread)
@@ -86,7 +87,7 @@ final class Packer: Sendable {
             if case .stopped = inner.phase { return }
             inner.phase = phase
             if case .wanted = phase, inner.thread == nil {
-                inner.thread = WorkThread { self.run() }
+                inner.thread = OSThread.start("packer") { self.run() }
             }
         }
     }

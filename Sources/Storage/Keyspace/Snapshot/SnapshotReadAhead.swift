@@ -1,3 +1,5 @@
+import Host
+
 /// Reads, checks and unpacks a snapshot file on a thread of its own, a few chunks ahead of whoever
 /// takes them: that is more than half of the work of making a keyspace of it.
 final class SnapshotReadAhead: Sendable {
@@ -18,7 +20,7 @@ final class SnapshotReadAhead: Sendable {
     private let reader: SnapshotReader
     private let state = Monitor(State())
     /// nil for a small file, which whoever takes the chunks reads.
-    private let thread: WorkThread?
+    private let thread: OSThread?
 
     /// `reader` belongs to this object from now on, until `close`.
     init(_ reader: SnapshotReader) {
@@ -28,7 +30,7 @@ final class SnapshotReadAhead: Sendable {
             return
         }
         let state = state
-        thread = WorkThread {
+        thread = OSThread.start("snapshot-read") {
             let end = Result { () throws(KeyspaceError) in
                 while let entries = try reader.next() {
                     guard Self.add(entries, state) else { return }

@@ -1,4 +1,5 @@
 import Basics
+import Host
 
 /// Where watchers meet the writer: recent events in memory, and who waits for more.
 ///
@@ -49,7 +50,7 @@ final class WatchHub: Sendable {
     /// Open watchers, and those among them that want previous values. Has a lock of its own: the
     /// last reference to a watcher may go with the hub's lists, while their lock is held.
     private let open = Locked((all: 0, wantingPrevious: 0))
-    private let thread = Locked<WorkThread?>(nil)
+    private let thread = Locked<OSThread?>(nil)
 
     init(
         _ readers: ReaderPool, _ state: Keyspace.State, _ options: Keyspace.Options,
@@ -177,7 +178,7 @@ final class WatchHub: Sendable {
         }
         for answer in answers { answer.done(answer.result) }
         inner.wakeAll()
-        let running = thread.withLock { thread -> WorkThread? in
+        let running = thread.withLock { thread -> OSThread? in
             defer { thread = nil }
             return thread
         }
@@ -198,7 +199,7 @@ final class WatchHub: Sendable {
             return (needsThread, hasWork)
         }
         if needsThread {
-            let started = WorkThread { [self] in runHistory() }
+            let started = OSThread.start("watch-history") { [self] in runHistory() }
             thread.withLock { $0 = started }
         } else if hasWork {
             inner.wakeAll()

@@ -1,4 +1,5 @@
 import Basics
+import Host
 import NIOCore
 import NIOTLS
 import Raft

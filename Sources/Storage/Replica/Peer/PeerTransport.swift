@@ -1,5 +1,6 @@
 import Basics
 import HTTP
+import Host
 import Keyspace
 import Logging
 import NIOCore

@@ -1,6 +1,7 @@
 package import Basics
 import Dispatch
 import Glibc
+import Host
 package import Keyspace
 package import ReplicaCore
 

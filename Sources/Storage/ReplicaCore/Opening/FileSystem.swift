@@ -5,7 +5,11 @@ import Host
 /// The few file calls of this floor; failures name the file.
 public enum FileSystem {
     public static func failure(_ what: String, _ path: String) -> ReplicaFailure {
-        let code = errno
+        failure(what, path, code: errno)
+    }
+
+    /// The failure for an error number; a full disk gives `noSpace`.
+    public static func failure(_ what: String, _ path: String, code: Int32) -> ReplicaFailure {
         if code.meansNoRoom { return .noSpace(path) }
         let text = unsafe String(cString: strerror(code))
         return ReplicaFailure(nil, "\(what) \(path): \(text)")

@@ -3,12 +3,12 @@ import Glibc
 import Synchronization
 
 /// A thread of the operating system, for work that blocks: Swift's own threads must not.
-@safe final class OSThread: Sendable {
+@safe package final class OSThread: Sendable {
     private let handle: pthread_t
     private let isJoined: Atomic<Bool> = Atomic(false)
 
     /// What a thread leaves to others where processors are short; the number is its niceness.
-    enum Urgency: CInt {
+    package enum Urgency: CInt {
         /// On the way of a write, a heartbeat or a keep-alive.
         case first = 0
         /// Somebody waits, and there may be much of it: a flood of lists must not depose a leader.
@@ -42,10 +42,19 @@ import Synchronization
         if !isJoined.load(ordering: .relaxed) { pthread_detach(handle) }
     }
 
-    /// - Parameter name: at most 15 bytes are shown.
-    static func start(
+    /// Runs `body` on a new thread, and traps if the system has none left.
+    ///
+    /// At most 15 bytes of the name are shown.
+    package static func start(
         _ name: String, _ urgency: Urgency = .first, _ body: @escaping @Sendable () -> Void
     ) -> OSThread {
+        do { return try attempt(name, urgency, body) } catch { fatalError(error.message) }
+    }
+
+    /// As `start`, but throws if no thread can be started.
+    static func attempt(
+        _ name: String, _ urgency: Urgency = .first, _ body: @escaping @Sendable () -> Void
+    ) throws(CommandError) -> OSThread {
         var handle = pthread_t()
         let start = unsafe Unmanaged.passRetained(Start(name, urgency, body))
         let result = unsafe pthread_create(
@@ -58,12 +67,16 @@ import Synchronization
                 start.body()
                 return nil
             }, start.toOpaque())
-        precondition(result == 0, "pthread_create: \(result)")
+        guard result == 0 else {
+            unsafe start.release()
+            throw CommandError("cannot start a thread: \(errnoText(result))")
+        }
         return OSThread(handle)
     }
 
-    /// Waits for the end of the thread. Once.
-    func join() {
+    /// Waits for the end of the thread. Call it once. On the thread itself, it returns at once.
+    package func join() {
+        guard pthread_equal(handle, pthread_self()) == 0 else { return }
         pthread_join(handle, nil)
         isJoined.store(true, ordering: .relaxed)
     }
