@@ -1,7 +1,6 @@
 import CMartlet
 import Glibc
 import Host
-import Supervisor
 
 /// A child that is killed when the thread that started it ends. Ctrl-C does not reach it.
 struct TiedProcess: Sendable {
@@ -10,11 +9,13 @@ struct TiedProcess: Sendable {
     /// Both of its output streams are this process's standard output. Closes `fourthDescriptor`.
     init(_ words: [String], fourthDescriptor: Int32) throws(CommandError) {
         defer { close(fourthDescriptor) }
-        let program = try HostProgram.require("setpriv")
-        pid = unsafe withCStrings([program, "--pdeathsig", "KILL"] + words) {
-            unsafe martlet_spawn(program, $0, environ, fourthDescriptor, STDOUT_FILENO)
+        var launch = ChildLaunch(words)
+        launch.program = try HostProgram.require(words[0])
+        launch.fourthDescriptor = fourthDescriptor
+        launch.isTied = true
+        do { pid = try launch.start(output: STDOUT_FILENO) } catch {
+            throw Files.failure("cannot start", words[0], code: error.code)
         }
-        guard pid > 0 else { throw Files.failure("cannot start", words[0]) }
     }
 
     var hasEnded: Bool { Files.kernelText("/proc/\(pid)/stat")?.contains(") Z ") != false }
@@ -40,8 +41,7 @@ struct TiedProcess: Sendable {
     /// Returns the exit code as a shell gives it.
     @discardableResult
     func wait() -> Int32 {
-        var status: Int32 = 0
-        while unsafe waitpid(pid, &status, 0) < 0, errno == EINTR {}
-        return status & 0x7f == 0 ? (status >> 8) & 0xff : 128 + (status & 0x7f)
+        let exit = ChildExit.wait(for: pid)
+        return exit.code ?? 128 + exit.signal
     }
 }

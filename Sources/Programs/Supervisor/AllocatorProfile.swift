@@ -1,5 +1,4 @@
 import Glibc
-import Host
 
 /// jemalloc's settings for a child process. A `MALLOC_CONF` that the user has set takes precedence.
 package enum AllocatorProfile {
@@ -9,22 +8,11 @@ package enum AllocatorProfile {
     /// For a mostly idle process. By default jemalloc keeps an idle thread's free memory.
     case idle
 
-    private var variables: [String] {
+    /// What to add to the child's environment.
+    package var variables: [String] {
         guard self != .standard, unsafe getenv("MALLOC_CONF") == nil else { return [] }
         let compact: String = "MALLOC_CONF=narenas:1,background_thread:true,dirty_decay_ms:1000"
         let caches: String = ",tcache_max:1024,tcache_nslots_small_min:2,tcache_nslots_small_max:8"
         return [self == .idle ? compact + caches : compact]
-    }
-
-    /// Calls `spawn` with this process's environment and the settings.
-    package func withEnvironment(_ spawn: ([UnsafeMutablePointer<CChar>?]) -> Int32) -> Int32 {
-        let variables: [String] = variables
-        return unsafe withCStrings(variables) { added in
-            var all: [UnsafeMutablePointer<CChar>?] = unsafe []
-            while let inherited = unsafe environ[all.count] { unsafe all.append(inherited) }
-            // With the closing null pointer.
-            for index in 0...variables.count { unsafe all.append(added[index]) }
-            return unsafe spawn(all)
-        }
     }
 }

@@ -1,5 +1,4 @@
 import Basics
-import CMartlet
 import Glibc
 import Host
 
@@ -78,23 +77,13 @@ package struct ChildProcess {
         // The folder may have been removed since: its replica comes back as one that lost it.
         let folder = logPath.prefix(upTo: logPath.lastIndex(of: "/") ?? logPath.startIndex)
         if !folder.isEmpty { try Files.ensureDirectory(String(folder), mode: 0o700) }
-        let log = unsafe open(logPath, O_WRONLY | O_CREAT | O_APPEND | O_CLOEXEC, 0o600)
-        guard log >= 0 else {
+        var launch = ChildLaunch([program] + arguments)
+        launch.variables = (role == .agent ? AllocatorProfile.idle : .standard).variables
+        launch.fourthDescriptor = ends[1]
+        let child: pid_t
+        do { child = try launch.start(logPath: logPath) } catch {
             close(ends[0])
-            throw Files.failure("cannot open log", logPath)
-        }
-        defer { close(log) }
-        let allocator: AllocatorProfile = role == .agent ? .idle : .standard
-        let child = unsafe withCStrings(
-            [program] + arguments
-        ) { argv in
-            unsafe allocator.withEnvironment {
-                unsafe martlet_spawn(program, argv, $0, ends[1], log)
-            }
-        }
-        guard child > 0 else {
-            close(ends[0])
-            throw CommandError("cannot start \(name): \(errnoText(errno))")
+            throw error
         }
         link = ends[0]
         unread = []
@@ -152,18 +141,5 @@ package struct ChildProcess {
 
     func send(_ signal: Int32) {
         if let pid { kill(pid, signal) }
-    }
-}
-
-/// Calls `body` with a null-ended array of C strings.
-package func withCStrings<Result>(
-    _ strings: [String],
-    _ body: (UnsafePointer<UnsafeMutablePointer<CChar>?>) -> Result
-) -> Result {
-    var pointers = unsafe strings.map { unsafe strdup($0) } + [nil]
-    defer { unsafe pointers.forEach { unsafe free($0) } }
-    return unsafe pointers.withUnsafeMutableBufferPointer { buffer in
-        guard let base = buffer.baseAddress else { preconditionFailure("empty argument list") }
-        return unsafe body(UnsafePointer(base))
     }
 }

@@ -191,7 +191,7 @@ package struct Supervisor {
         say(text)
     }
 
-    private mutating func childDied(_ index: Int, _ exit: Exit) throws(CommandError) {
+    private mutating func childDied(_ index: Int, _ exit: ChildExit) throws(CommandError) {
         // Its last words may have come after the others were heard.
         if children[index].link >= 0 { hear(index) }
         children[index].closeLink()
@@ -200,7 +200,9 @@ package struct Supervisor {
             children[index].state = .waiting(until: .now())
             return
         }
-        var what = "\(children[index].name) \(exit.words)"
+        let how =
+            exit.code.map { "ended with exit code \($0)" } ?? "was killed by signal \(exit.signal)"
+        var what = "\(children[index].name) \(how)"
         if let reason = children[index].lastWords { what += ": \(reason)" }
         let log = children[index].logPath
         let now = MonotonicTime.now()
@@ -235,27 +237,13 @@ package struct Supervisor {
         }
     }
 
-    /// How a process ended.
-    private struct Exit {
-        var code: Int32?
-        var signal: Int32
-
-        var words: String {
-            if let code { "ended with exit code \(code)" } else { "was killed by signal \(signal)" }
-        }
-    }
-
-    private mutating func reap() -> [(Int, Exit)] {
-        var ended: [(Int, Exit)] = []
+    private mutating func reap() -> [(Int, ChildExit)] {
+        var ended: [(Int, ChildExit)] = []
         for index in children.indices {
-            guard let pid = children[index].pid else { continue }
-            var status: Int32 = 0
-            guard unsafe waitpid(pid, &status, WNOHANG) == pid else { continue }
-            let signal = status & 0x7f
-            let code = signal == 0 ? (status >> 8) & 0xff : nil
+            guard let exit = children[index].pid.flatMap(ChildExit.reap) else { continue }
             children[index].state = .stopped
             unsafe unlink(children[index].pidPath)
-            ended.append((index, Exit(code: code, signal: signal)))
+            ended.append((index, exit))
         }
         return ended
     }

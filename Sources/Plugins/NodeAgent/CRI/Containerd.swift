@@ -1,7 +1,6 @@
 import AgentCore
 import Basics
 import CMartlet
-import CNode
 import Glibc
 import Host
 import NIOPosix
@@ -207,9 +206,13 @@ public final class Containerd: Sendable {
             onExit("containerd has ended and is restarted; its log: \(files.log)")
         }
         var pause: UInt64 = 100
-        while let pid = spawn() {
+        while let started = spawn() {
             let began = MonotonicTime.now()
-            let outcome: String = pid > 0 ? wait(for: pid) : "did not start: \(errnoText(-pid))"
+            let outcome =
+                switch started {
+                case .success(let pid): wait(for: pid)
+                case .failure(let error): "did not start: \(error)"
+                }
             state.update { state in
                 state.pid = nil
                 state.exits += 1
@@ -223,29 +226,23 @@ public final class Containerd: Sendable {
         }
     }
 
-    /// The process id or a negative errno; nil after `stop`.
-    private func spawn() -> Int32? {
-        let untie: String? = outlivesAgent ? HostProgram.find("setpriv") : nil
-        let prefix: [String] = untie.map { [$0, "--pdeathsig", "clear"] } ?? []
-        let arguments: [String] = prefix + [program, "--config", files.config]
-        let variables: [String] = Self.environment()
-        let log: String = files.log
-        return state.update { state -> Int32? in
+    /// The process id; nil after `stop`.
+    private func spawn() -> Result<Int32, any Error>? {
+        var launch = ChildLaunch(
+            daemon: [program, "--config", files.config], isTied: !outlivesAgent)
+        launch.variables = Self.environment()
+        return state.update { [launch] state -> Result<Int32, any Error>? in
             guard !state.isStopping else { return nil }
-            let pid: Int32 = unsafe withCStrings(arguments) { argv in
-                unsafe withCStrings(variables) { unsafe martlet_spawn_tied(argv, $0, log) }
-            }
-            if pid > 0 { state.pid = pid }
-            return pid
+            let started = Result<Int32, any Error> { try launch.start(logPath: files.log) }
+            state.pid = try? started.get()
+            return started
         }
     }
 
     private func wait(for pid: Int32) -> String {
         try? Files.replace(files.pidFile, with: Bytes("\(pid)\n".utf8))
-        var status: Int32 = 0
-        while unsafe waitpid(pid, &status, 0) < 0, errno == EINTR {}
-        let signal: Int32 = status & 0x7f
-        return signal == 0 ? "exited with code \(status >> 8)" : "was killed by signal \(signal)"
+        let exit = ChildExit.wait(for: pid)
+        return exit.code.map { "exited with code \($0)" } ?? "was killed by signal \(exit.signal)"
     }
 
     /// The search path, proxy settings and trusted certificates are passed on.

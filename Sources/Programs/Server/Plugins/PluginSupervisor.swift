@@ -1,6 +1,5 @@
 import APIServer
 import Basics
-import CMartlet
 import Controllers
 import EtcdAPI
 import Glibc
@@ -138,35 +137,32 @@ struct PluginSupervisor: Sendable {
         }
         if isOnEtcd { arguments.append("--on-etcd") }
         let allocator: AllocatorProfile = userProgram == nil ? .compact : .standard
+        var launch = ChildLaunch(arguments)
         // This is the server's own program even after an upgrade has replaced the file.
-        let pid: pid_t = unsafe withCStrings(arguments) { words in
-            unsafe allocator.withEnvironment {
-                unsafe martlet_spawn(
-                    userProgram ?? "/proc/self/exe", words, $0, childLink, STDERR_FILENO)
-            }
+        launch.program = userProgram ?? "/proc/self/exe"
+        launch.variables = allocator.variables
+        launch.fourthDescriptor = childLink
+        let pid: pid_t
+        do { pid = try launch.start(output: STDERR_FILENO) } catch {
+            return "cannot start: \(errnoText(error.code))"
         }
-        guard pid > 0 else { return "cannot start: \(errnoText(errno))" }
         let pidPath: String = folder + "/pid"
         try? Files.ensureDirectory(folder, mode: 0o700)
         try? Files.replace(pidPath, with: Bytes("\(pid)\n".utf8))
         defer { Files.remove(pidPath) }
-        let status: Int32 = await withTaskCancellationHandler {
+        let exit = await withTaskCancellationHandler {
             await Self.waitForExit(of: pid)
         } onCancel: {
             shutdown(link, Int32(SHUT_RDWR))
         }
-        if status & 0x7f != 0 { return "ended by signal \(status & 0x7f)" }
-        return status == 0 && (userPlugin == nil || Task.isCancelled)
-            ? nil : "exited with code \(status >> 8)"
+        guard let code = exit.code else { return "ended by signal \(exit.signal)" }
+        return code == 0 && (userPlugin == nil || Task.isCancelled)
+            ? nil : "exited with code \(code)"
     }
 
-    private static func waitForExit(of pid: pid_t) async -> Int32 {
+    private static func waitForExit(of pid: pid_t) async -> ChildExit {
         await withCheckedContinuation { continuation in
-            startThread("plugin-wait") {
-                var status: Int32 = 0
-                while unsafe waitpid(pid, &status, 0) < 0, errno == EINTR {}
-                continuation.resume(returning: status)
-            }
+            startThread("plugin-wait") { continuation.resume(returning: .wait(for: pid)) }
         }
     }
 }

@@ -12,10 +12,16 @@ int martlet_signal_descriptor(bool with_children);
 /// end of the process. Programs that are started later are not concerned.
 void martlet_survive_file_limit(void);
 
-/// Starts `path` in a process group of its own, with `link` as descriptor 3, `log` as standard
-/// output and error, and no standard input. Answers the pid, or -1 and errno.
+/// The fields are those of `ChildLaunch`. A `fourth_descriptor` of -1 stands for none.
+struct martlet_launch {
+    int output, fourth_descriptor;
+    bool has_own_session, is_tied, has_daemon_defaults;
+};
+
+/// Starts `path` in a process group of its own. Answers the pid, or -1 and errno.
 pid_t martlet_spawn(
-    const char *path, char *const arguments[], char *const environment[], int link, int log);
+    const char *path, char *const arguments[], char *const environment[],
+    struct martlet_launch launch);
 
 /// Names the calling thread, to 15 bytes.
 void martlet_name_thread(const char *name);

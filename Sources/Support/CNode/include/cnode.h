@@ -1,13 +1,8 @@
-// System calls for running containerd, mounting volumes and configuring interfaces.
+// System calls for mounting volumes and configuring interfaces.
 #pragma once
 
 #include <stdbool.h>
 #include <stdint.h>
-
-// Starts a program in its own session, appending its output to `log`. The kernel kills it when
-// the calling thread ends. Returns its process id or a negative errno.
-int martlet_spawn_tied(
-    const char *const *arguments, const char *const *environment, const char *log);
 
 // Returns the descriptor of a new network namespace, or a negative errno.
 int martlet_new_network(void);

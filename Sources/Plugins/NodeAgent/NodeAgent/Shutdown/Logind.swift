@@ -1,8 +1,6 @@
 import Basics
-import CNode
 import Glibc
 import Host
-import PodRuntime
 import Resources
 
 /// systemd's login manager, which announces a shutdown and waits for those who hold a lock.
@@ -55,7 +53,7 @@ enum Logind {
                 defer {
                     holder.withLock { $0.pid = nil }
                     kill(-pid, SIGKILL)
-                    while waitpid(pid, nil, 0) < 0, errno == EINTR {}
+                    ChildExit.wait(for: pid)
                     close(output)
                 }
                 holder.withLock { if $0.isReleased { kill(pid, SIGKILL) } else { $0.pid = pid } }
@@ -81,16 +79,13 @@ enum Logind {
         guard unsafe pipe(&ends) == 0 else { throw Files.failure("cannot run", arguments[0]) }
         for end in ends { _ = fcntl(end, F_SETFD, FD_CLOEXEC) }
         defer { close(ends[1]) }
-        let pid: Int32 = unsafe withCStrings(arguments) { argv in
-            unsafe withCStrings([]) {
-                unsafe martlet_spawn_tied(argv, $0, "/proc/self/fd/\(ends[1])")
-            }
-        }
-        guard pid > 0 else {
+        do {
+            let pid = try ChildLaunch(daemon: arguments, isTied: true).start(output: ends[1])
+            return (pid, ends[0])
+        } catch {
             close(ends[0])
-            throw CommandError("cannot run systemd-inhibit: \(errnoText(-pid))")
+            throw CommandError("cannot run systemd-inhibit: \(errnoText(error.code))")
         }
-        return (pid, ends[0])
     }
 
     /// Reads to the end, and returns the last line. Blocking.
