@@ -89,17 +89,30 @@ package struct NamespaceKeeper {
         // Without its folder, a node waits in vain for the removal of its pods.
         child.forwardSignals { [path = directory.lockPath] in (try? Files.isPresent(path)) == false
         }
-        // RootlessKit would wait for good for a child that fails while it sets up the namespaces.
-        while !child.hasEnded, !Files.exists(folder + "/run/child_pid") {
-            if try complaints().contains(where: { $0.contains("child ] error") }) {
-                kill(child.pid, SIGKILL)
-            }
-            usleep(50_000)
-        }
+        try awaitNamespaces(of: child)
         let code = child.wait()
         let last = code == 0 ? [] : try complaints().suffix(3)
         guard !last.isEmpty else { return code }
         throw CommandError("the cluster's namespaces failed: " + last.joined(separator: "; "))
+    }
+
+    /// If this throws, the child has ended.
+    private func awaitNamespaces(of child: TiedProcess) throws {
+        do {
+            try child.awaitNamespaces {
+                if Files.exists(folder + "/run/child_pid") { return true }
+                // RootlessKit would wait for good for a child that fails during the setup.
+                if try complaints().contains(where: { $0.contains("child ] error") }) {
+                    kill(child.pid, SIGKILL)
+                }
+                return false
+            }
+        } catch {
+            kill(child.pid, SIGKILL)
+            child.wait()
+            let last = try complaints().suffix(3).joined(separator: "; ")
+            throw CommandError(last.isEmpty ? "\(error)" : "\(error); its last words: \(last)")
+        }
     }
 
     /// Lines of the log. With an exit status of its own, the cluster has said what is wrong.

@@ -70,6 +70,8 @@ package enum SubordinateFiles {
             close(ends[0])
             holder.wait()
         }
+        var answer = pollfd(fd: ends[0], events: Int16(POLLIN), revents: 0)
+        try holder.awaitNamespaces { unsafe poll(&answer, 1, 1_000) > 0 }
         var line = Bytes(repeating: 0, count: 16)
         let count = unsafe read(ends[0], &line, 16)
         guard let pid = Int32(String(decoding: line.prefix(max(0, count - 1)), as: UTF8.self))

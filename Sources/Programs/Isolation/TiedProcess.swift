@@ -1,13 +1,14 @@
+import Basics
 import CMartlet
 import Glibc
-import Host
+package import Host
 
 /// A child that is killed when the thread that started it ends. Ctrl-C does not reach it.
-struct TiedProcess: Sendable {
+package struct TiedProcess: Sendable {
     let pid: pid_t
 
     /// Both of its output streams are this process's standard output. Closes `fourthDescriptor`.
-    init(_ words: [String], fourthDescriptor: Int32) throws(CommandError) {
+    package init(_ words: [String], fourthDescriptor: Int32) throws(CommandError) {
         defer { close(fourthDescriptor) }
         var launch = ChildLaunch(words)
         launch.program = try HostProgram.require(words[0])
@@ -18,7 +19,23 @@ struct TiedProcess: Sendable {
         }
     }
 
-    var hasEnded: Bool { Files.kernelText("/proc/\(pid)/stat")?.contains(") Z ") != false }
+    private var hasEnded: Bool { Files.kernelText("/proc/\(pid)/stat")?.contains(") Z ") != false }
+
+    /// Waits until RootlessKit, which the child runs, has made its namespaces or has ended. At the
+    /// deadline, kills the child's process group and throws. The caller must still `wait`.
+    package func awaitNamespaces(seconds: UInt64 = 60, areMade: () throws -> Bool) throws {
+        let end = MonotonicTime.now().advanced(milliseconds: seconds * 1_000)
+        while !hasEnded, try !areMade() {
+            guard MonotonicTime.now() < end else {
+                for target in [pid, -pid] { kill(target, SIGKILL) }
+                throw CommandError(
+                    "RootlessKit has not made the cluster's namespaces in \(seconds) seconds and"
+                        + " was stopped; `rootlesskit --debug --net=slirp4netns true` shows why"
+                )
+            }
+            usleep(50_000)
+        }
+    }
 
     /// From now on, the child gets the signals that stop a cluster. SIGUSR1 does so gracefully.
     /// If `isLost` holds at a signal, the child is killed ten seconds later.
@@ -40,7 +57,7 @@ struct TiedProcess: Sendable {
 
     /// Returns the exit code as a shell gives it.
     @discardableResult
-    func wait() -> Int32 {
+    package func wait() -> Int32 {
         let exit = ChildExit.wait(for: pid)
         return exit.code ?? 128 + exit.signal
     }
