@@ -16,7 +16,7 @@ let hot: [String] = words(
 let cold: [String] = words(
     "CLI Settings Joining Recovery ManifestFolder Maintenance Supervisor Dashboard CRIClient "
         + "DriverClient CSI Devices SignIn Inspection EtcdMember ClusterSettings Configuring "
-        + "Health Isolation")
+        + "Health Isolation Kubeconfigs")
 
 /// These generate heavy load. Other tests take longer to optimize than to run.
 let loadTests: [String] = words(
@@ -223,10 +223,12 @@ let modules: [Target] = [
     module("Kubernetes/Writes/Rewinding", "FieldManagement Kinds"),
     // The reads and routes of the history API.
     module("Kubernetes/Writes/History", "CustomResources Diagnosis Rewinding"),
+    // The format of kubeconfig files.
+    module("Kubernetes/Access/Kubeconfigs", "Documents HTTP Host"),
     // Identity providers and access webhooks.
     module(
         "Kubernetes/Access/SignIn",
-        "CEL Identity Streams WebTokens Crypto Logging NIOCore NIOPosix NIOSSL"),
+        "CEL Identity Kubeconfigs Streams WebTokens Crypto Logging NIOCore NIOPosix NIOSSL"),
     // The audit log.
     module("Kubernetes/Access/Audit", "Host Identity Logging"),
     // Secrets encrypted at rest.

@@ -2,6 +2,7 @@ import Basics
 import Documents
 import FoundationEssentials
 import HTTP
+import Kubeconfigs
 import NIOCore
 import NIOPosix
 import NIOSSL
@@ -51,71 +52,31 @@ struct RemoteServer: Sendable {
     /// The server of a kubeconfig file's current context, or its only one.
     init(kubeconfig path: String) throws(ConfigurationError) {
         do {
-            try self.init(
-                Setting(parsing: Setting.read(path)),
-                folder: String(path[...(path.lastIndex(of: "/") ?? path.startIndex)]))
+            try self.init(WebhookKubeconfig(path))
         } catch {
             throw ConfigurationError("\(path): \(error)")
         }
     }
 
-    private init(_ file: Setting, folder: String) throws(ConfigurationError) {
-        func entry(_ kind: String, _ name: String) throws(ConfigurationError) -> Setting {
-            let all: [Setting] = try file[kind + "s"].list()
-            if name.isEmpty { return all.count == 1 ? all[0][kind] : Setting(nil, path: kind) }
-            guard let found = all.first(where: { $0["name"].json?.stringValue == name }) else {
-                throw file[kind + "s"].fault("has no entry \"\(name)\"")
-            }
-            return found[kind]
-        }
-        func path(_ setting: Setting) throws(ConfigurationError) -> String? {
-            let text: String = try setting.text()
-            return text.isEmpty ? nil : text.hasPrefix("/") ? text : folder + text
-        }
-        func pem(_ parent: Setting, _ key: String) throws(ConfigurationError) -> String? {
-            let data: String = try parent[key + "-data"].text()
-            if data.isEmpty {
-                guard let file = try path(parent[key]) else { return nil }
-                return String(decoding: try Setting.read(file), as: UTF8.self)
-            }
-            guard let bytes = try? Base64.decode(data).get() else {
-                throw parent[key + "-data"].fault("is not base64")
-            }
-            return String(decoding: bytes, as: UTF8.self)
-        }
-        let context: Setting = try entry("context", file["current-context"].text())
-        let cluster: Setting = try entry("cluster", context["cluster"].text())
-        let user: Setting = try entry("user", context["user"].text())
-        try cluster.allow(
-            "server", "certificate-authority", "certificate-authority-data", "tls-server-name",
-            "insecure-skip-tls-verify", "extensions", "disable-compression")
-        try user.allow(
-            "client-certificate", "client-certificate-data", "client-key", "client-key-data",
-            "token", "tokenFile", "extensions")
-        let url: String = try cluster["server"].requiredText()
+    private init(_ config: WebhookKubeconfig) throws {
+        let (cluster, user) = (config.cluster.entry, config.user.entry)
+        let url = try config.cluster.place["server"].requiredText()
         guard let server = RemoteServer(url, authorityPEM: nil, allowsHTTP: true) else {
-            throw cluster["server"].fault("must be an https or http URL")
+            throw config.cluster.place["server"].fault("must be an https or http URL")
         }
         self = server
         let written: Substring = target.prefix { $0 != "?" }
         target = ServerURL.cleaned(String(written)) + target[written.endIndex...]
-        token = try user["token"].text()
-        tokenPath = try path(user["tokenFile"])
+        token = user.text("token") ?? ""
+        tokenPath = user.path("tokenFile")
         if let tokenPath { _ = try Setting.read(tokenPath) }
         guard tls != nil else { return }
-        let roots: String? = try pem(cluster, "certificate-authority")
-        try Self.check(authority: roots, cluster["certificate-authority"])
-        var certificate: TLSCertificate?
-        if let chain = try pem(user, "client-certificate") {
-            guard let key = try pem(user, "client-key") else {
-                throw user["client-key"].fault("is required")
-            }
-            certificate = TLSCertificate(chainPEM: chain, keyPEM: key)
-        }
-        let name: String = try cluster["tls-server-name"].text()
+        try config.checkTLSFields()
+        let roots = try cluster.content("certificate-authority")
+        try Self.check(authority: roots, config.cluster.place["certificate-authority"])
         tls = BackendTLS(
-            authorityPEM: roots, serverName: name.isEmpty ? nil : name, certificate: certificate,
-            verifies: try cluster["insecure-skip-tls-verify"].flag() != true)
+            authorityPEM: roots, serverName: cluster.text("tls-server-name"),
+            certificate: try user.clientCertificate(), verifies: !cluster.skipsVerification)
     }
 
     static func check(authority pem: String?, _ place: Setting) throws(ConfigurationError) {

@@ -37,7 +37,9 @@ struct Setting {
     }
 
     /// Throws unless it is absent or an object with no other fields.
-    func allow(_ keys: String...) throws(ConfigurationError) {
+    func allow(_ keys: String...) throws(ConfigurationError) { try allow(keys) }
+
+    func allow(_ keys: [String]) throws(ConfigurationError) {
         guard let json else { return }
         guard let object = json.objectValue else { throw fault("must be an object") }
         if let other = object.keys.first(where: { !keys.contains($0) }) {

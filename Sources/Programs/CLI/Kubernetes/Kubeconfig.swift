@@ -3,6 +3,7 @@ import Documents
 import Glibc
 import HTTP
 import Host
+import Kubeconfigs
 import Objects
 import Settings
 import Streams
@@ -10,34 +11,7 @@ import Supervisor
 
 /// One context of kubectl's configuration files.
 struct Kubeconfig {
-    /// A cluster, user or context. Its paths are relative to the folder of its file.
-    private struct Entry {
-        var json: JSON = [:]
-        var file: String = "./config"
-
-        var folder: String { Files.folder(of: file) }
-
-        func text(_ key: String) -> String? {
-            json[key]?.stringValue.flatMap { $0.isEmpty ? nil : $0 }
-        }
-
-        func has(_ key: String) -> Bool { (text(key) ?? text(key + "-data")) != nil }
-
-        var skipsVerification: Bool { json["insecure-skip-tls-verify"] == true }
-
-        func resolve(_ path: String) -> String { path.hasPrefix("/") ? path : folder + "/" + path }
-
-        /// From `KEY-data`, or from the file that `KEY` names.
-        func content(_ key: String) throws -> String? {
-            guard let data: String = text(key + "-data") else {
-                return try text(key).map { try Files.loadText(resolve($0)) }
-            }
-            guard case .success(let bytes) = Base64.decode(data) else {
-                throw CommandError("kubeconfig: \(key)-data is not base64")
-            }
-            return String(decoding: bytes, as: UTF8.self)
-        }
-    }
+    private typealias Entry = KubeconfigEntry
 
     let server: ServerURL
     let namespace: String?
@@ -58,12 +32,11 @@ struct Kubeconfig {
         let (files, fallback): ([String], String?) =
             try path.map { ([$0], nil) } ?? Self.defaultPaths()
         func read(_ file: String) throws {
-            let json = try Self.document(in: file, warns: warns)
-            current = current ?? Entry(json: json).text("current-context")
-            for section in ["cluster", "user", "context"] {
-                for item in json[section + "s"]?.elements ?? [] {
-                    let key: String = section + " " + (item["name"]?.stringValue ?? "")
-                    let entry = Entry(json: item[section] ?? [:], file: file)
+            let parsed = KubeconfigFile(try Self.document(in: file, warns: warns), path: file)
+            current = current ?? parsed.currentContext
+            for section in KubeconfigFile.Section.allCases {
+                for (name, entry) in parsed.entries(section) {
+                    let key = section.rawValue + " " + name
                     if entries[key] == nil { entries[key] = entry }
                 }
             }
@@ -183,13 +156,7 @@ struct Kubeconfig {
         guard server.scheme == "https" else { return (nil, nil) }
         let authority: String? = try cluster.content("certificate-authority")
         var authorization: String? = try given.map { "Bearer " + $0 } ?? storedAuthorization()
-        var certificate: TLSCertificate?
-        if given == nil, let chain: String = try user.content("client-certificate") {
-            guard let key: String = try user.content("client-key") else {
-                throw CommandError("kubeconfig: client-certificate needs a client-key")
-            }
-            certificate = TLSCertificate(chainPEM: chain, keyPEM: key)
-        }
+        var certificate = given == nil ? try user.clientCertificate() : nil
         if authorization == nil, certificate == nil, let json: JSON = user.json["exec"],
             !json.isNull
         {
