@@ -216,7 +216,7 @@ let modules: [Target] = [
     // What the store holds about addresses that move.
     module("Kubernetes/PluginKit/AddressRecords", "Kinds"),
     // Reads the cluster at one revision.
-    module("Kubernetes/PluginKit/ClusterView", "ObjectCache Logging"),
+    module("Kubernetes/PluginKit/ClusterView", "ObjectCache"),
     // Finds what is broken, as a pure function.
     module("Kubernetes/Diagnosis", "AddressRecords ClusterView GatewayKinds PKI"),
     // Decides the writes of an undo, as a pure function.

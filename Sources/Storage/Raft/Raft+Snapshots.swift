@@ -64,10 +64,4 @@ extension Raft {
         membership = Self.membership(appliedMembership, in: log)
         if leader != 0 { sendAfterPersist(.appended(index: meta.index), to: leader) }
     }
-
-    /// The snapshot could not be installed; the replica goes on as before.
-    public mutating func snapshotRefused(_ meta: SnapshotMeta) {
-        precondition(installing == meta, "no such snapshot was to be installed")
-        installing = nil
-    }
 }

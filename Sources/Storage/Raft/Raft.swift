@@ -133,9 +133,6 @@ public struct Raft: Sendable {
 
     /// Term of an entry in memory, or of the one before the first; else nil.
     public func term(at index: UInt64) -> UInt64? { log.term(index) }
-
-    /// Entries kept in memory, for the shell's decision to compact.
-    public var entriesInMemory: Int { log.entries.count }
 }
 
 /// How often leases and limits made a difference since the start, for whoever measures.

@@ -265,22 +265,6 @@ uint32_t martlet_net_address(const char *name) {
     return found;
 }
 
-bool martlet_net_overlaps(uint32_t address, int prefix, const char *except) {
-    struct ifaddrs *all;
-    if (getifaddrs(&all) != 0) return false;
-    bool found = false;
-    uint32_t own = prefix == 0 ? 0 : 0xffffffffu << (32 - prefix);
-    for (struct ifaddrs *entry = all; entry; entry = entry->ifa_next) {
-        uint32_t other = address_of(entry);
-        if (!other || !entry->ifa_netmask || !strcmp(entry->ifa_name, except)) continue;
-        uint32_t mask =
-            own & ntohl(((struct sockaddr_in *)entry->ifa_netmask)->sin_addr.s_addr);
-        if ((other & mask) == (address & mask)) found = true;
-    }
-    freeifaddrs(all);
-    return found;
-}
-
 uint32_t martlet_net_host_address(void) {
     struct ifaddrs *all;
     if (getifaddrs(&all) != 0) return 0x7f000001;

@@ -1,7 +1,5 @@
-public import Logging
 public import ObjectCache
 public import Objects
-public import Store
 
 /// Keeps a view of some kinds current, without leadership. It reconnects by itself.
 public struct ViewFollower: Sendable {
@@ -15,13 +13,6 @@ public struct ViewFollower: Sendable {
         self.cache = cache
         self.kinds = kinds
         self.indexes = indexes
-    }
-
-    /// Uses a cache of its own, which works through the node gate.
-    public init(
-        store: any Store, kinds: [ResourceKind], log: Logger
-    ) {
-        self.init(cache: ObjectCache(store: store, scope: .perKind, log: log), kinds: kinds)
     }
 
     /// Calls `body` once the view is filled and then after changes, until the task is cancelled.

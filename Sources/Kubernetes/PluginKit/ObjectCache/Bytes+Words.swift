@@ -22,22 +22,6 @@ extension Array where Element == UInt8 {
         return length
     }
 
-    /// Copies a part of `source` to `position`, and moves that behind it.
-    @inline(__always) mutating func overwrite(
-        at position: inout Int, with source: Bytes, _ range: Range<Int>
-    ) {
-        let target: Range<Int> = position..<position + range.count
-        precondition(target.lowerBound >= 0 && target.upperBound <= count, "a bad position")
-        precondition(range.lowerBound >= 0 && range.upperBound <= source.count, "a bad range")
-        unsafe withUnsafeMutableBytes { out in
-            unsafe source.withUnsafeBytes {
-                unsafe UnsafeMutableRawBufferPointer(rebasing: out[target])
-                    .copyMemory(from: UnsafeRawBufferPointer(rebasing: $0[range]))
-            }
-        }
-        position = target.upperBound
-    }
-
     /// Avoids the reference counting of a slice.
     mutating func append(_ source: Bytes, _ range: Range<Int>) {
         precondition(range.lowerBound >= 0 && range.upperBound <= source.count, "a bad range")

@@ -31,9 +31,6 @@ final class Template: Sendable {
     let text: Bytes
     private let nodes: [Node]
 
-    /// The number of JSON values in the text, at any depth.
-    var valueCount: Int { nodes.count }
-
     var heldBytes: Int { text.count + nodes.count * MemoryLayout<Node>.stride }
 
     /// Nil unless the value is compact JSON of a suitable size and depth.

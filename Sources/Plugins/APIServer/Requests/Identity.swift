@@ -3,7 +3,6 @@ import Identity
 
 /// The user of a request.
 public struct Identity: Sendable, Hashable {
-    public static let mastersGroup = "system:masters"
     public static let nodesGroup = "system:nodes"
     private static let nodePrefix = "system:node:"
 
@@ -35,8 +34,6 @@ public struct Identity: Sendable, Hashable {
         info.extra = extra
         return info
     }
-
-    public var isMaster: Bool { groups.contains(Self.mastersGroup) }
 
     /// The node whose agent this is; nil for everybody else.
     public var nodeName: String? {

@@ -43,12 +43,6 @@ enum TemplateHash {
         for byte in bytes { hash = hash &* 16_777_619 ^ UInt32(byte) }
     }
 
-    /// Whether two templates ask for the same pods: the hash label apart, and with nothing,
-    /// null and empty taken for the same.
-    static func areEqual(_ left: JSON, _ right: JSON) -> Bool {
-        normalized(left) == normalized(right)
-    }
-
     /// A template without the hash label and without empty members.
     static func normalized(_ template: JSON) -> JSON {
         var template = template

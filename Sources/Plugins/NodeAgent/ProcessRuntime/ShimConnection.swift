@@ -52,8 +52,6 @@ final class ShimConnection: Sendable {
         return connection
     }
 
-    var isClosed: Bool { state.withLock { $0.isClosed } }
-
     func send(_ line: String) {
         guard let channel = state.withLock({ $0.channel }) else { return }
         channel.writeAndFlush(ByteBuffer(string: line + "\n"), promise: nil)

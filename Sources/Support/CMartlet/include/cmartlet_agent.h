@@ -20,8 +20,6 @@ int martlet_net_delete(const char *name);
 int martlet_net_list(const char *prefix, char *names, size_t count);
 // The first address of the interface, 0 if it has none or does not exist.
 uint32_t martlet_net_address(const char *name);
-// Whether an interface other than `except` has an address in the range.
-bool martlet_net_overlaps(uint32_t address, int prefix, const char *except);
 // The host's first address that is not a loopback one, 127.0.0.1 if there is none.
 uint32_t martlet_net_host_address(void);
 

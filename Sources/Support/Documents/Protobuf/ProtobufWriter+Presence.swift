@@ -39,13 +39,4 @@ extension ProtobufWriter {
     public mutating func message(_ number: Int, _ body: (inout ProtobufWriter) -> Void) {
         write(number, body)
     }
-
-    /// Starts a nested message. Pass the result to `endMessage`.
-    public mutating func beginMessage(_ number: Int) -> Int {
-        writer.writeVarint(UInt64(number) << 3 | 2)
-        return writer.beginCounted()
-    }
-
-    /// Puts its length before the message that began at `place`.
-    public mutating func endMessage(at place: Int) { writer.endCounted(from: place) }
 }

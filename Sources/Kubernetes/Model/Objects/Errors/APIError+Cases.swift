@@ -143,10 +143,6 @@ extension APIError {
         APIError(code: 410, reason: "Expired", message: message)
     }
 
-    public static func gone(_ message: String) -> APIError {
-        APIError(code: 410, reason: "Gone", message: message)
-    }
-
     /// A watch from revision `asked` when history begins after `oldest`.
     public static func tooOld(asked: Int64, oldest: Int64) -> APIError {
         expired("too old resource version: \(asked) (\(oldest))")

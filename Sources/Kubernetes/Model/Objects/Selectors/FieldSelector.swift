@@ -24,7 +24,6 @@ public struct FieldSelector: Sendable, Hashable {
 
     /// The one name that can match, when the selector asks for one.
     public var requiredName: String? { required("metadata.name") }
-    public var requiredNamespace: String? { required("metadata.namespace") }
 
     private func required(_ field: String) -> String? {
         requirements.first { $0.field == field && $0.isEqual }?.value
