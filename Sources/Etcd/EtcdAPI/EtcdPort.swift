@@ -52,14 +52,14 @@ public struct EtcdPort: HTTPHandler {
         }
         guard head.method == "GET" || head.method == "HEAD" else {
             answer(stream, 405, "text/plain", "Method Not Allowed\n")
-            return DroppingReceiver(stream)
+            return IgnoringReceiver(stream)
         }
         let pages = HealthPages(
             store: store, admin: admin, counts: counts,
             isLiveness: HealthPages.asksForLiveness(head))
         if let checks = pages.checks(of: head.path) {
             pages.run(checks, head, stream)
-            return DroppingReceiver(stream)
+            return IgnoringReceiver(stream)
         }
         switch head.path {
         case "/health": pages.health(head, stream)
@@ -72,7 +72,7 @@ public struct EtcdPort: HTTPHandler {
         case "/metrics": page(stream)
         default: answer(stream, 404, "text/plain", "404 page not found\n")
         }
-        return DroppingReceiver(stream)
+        return IgnoringReceiver(stream)
     }
 
     /// As in etcd, clients of the time of its version 3.3 are served under the name of then.
@@ -88,11 +88,11 @@ public struct EtcdPort: HTTPHandler {
     ) -> any HTTPRequestReceiver {
         guard let route = GatewayRoute.all[path] else {
             stream.answer(404, GRPCStatus(.notFound, "Not Found").json)
-            return DroppingReceiver(stream)
+            return IgnoringReceiver(stream)
         }
         guard head.method == "POST" else {
             stream.answer(405, GRPCStatus(.unimplemented, "Method Not Allowed").json)
-            return DroppingReceiver(stream)
+            return IgnoringReceiver(stream)
         }
         return GatewayReceiver(route, head, stream, router)
     }
@@ -110,17 +110,4 @@ public struct EtcdPort: HTTPHandler {
         let text = MetricsText(of: metrics + [counts]).text
         answer(stream, 200, "text/plain; version=0.0.4; charset=utf-8", text)
     }
-}
-
-/// Takes a body that nobody reads.
-final class DroppingReceiver: HTTPRequestReceiver {
-    private let stream: any HTTPServerStream
-
-    init(_ stream: any HTTPServerStream) {
-        self.stream = stream
-    }
-
-    func receive(_ bytes: ByteBuffer) { stream.consumed(bytes.readableBytes) }
-    func receiveEnd() {}
-    func cancelled() {}
 }

@@ -68,6 +68,6 @@ public final class OpeningPort: HTTPHandler {
                     "content-length": "\(body.readableBytes)",
                 ], body: body)
         }
-        return DroppingReceiver(stream)
+        return IgnoringReceiver(stream)
     }
 }

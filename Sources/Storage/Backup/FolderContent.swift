@@ -1,28 +1,14 @@
 import Basics
 import Glibc
+import Host
 
 /// Names of the files in a folder.
 enum FolderContent {
     /// Sorted by byte; none if there is no such folder.
     static func names(_ path: String) throws(BackupError) -> [String] {
-        guard let directory = unsafe opendir(path) else {
-            if errno == ENOENT { return [] }
-            throw BackupError("cannot list \(path): \(unsafe String(cString: strerror(errno)))")
-        }
-        defer { unsafe closedir(directory) }
-        var names: [String] = []
-        // Only errno tells a failure from the end.
-        errno = 0
-        while let entry = unsafe readdir(directory) {
-            defer { errno = 0 }
-            let name = unsafe withUnsafePointer(to: &entry.pointee.d_name) { pointer in
-                unsafe String(
-                    cString: UnsafeRawPointer(pointer).assumingMemoryBound(to: CChar.self))
-            }
-            if name != ".", name != ".." { names.append(name) }
-        }
-        guard errno == 0 else {
-            throw BackupError("cannot list \(path): \(unsafe String(cString: strerror(errno)))")
+        let names: [String]
+        do { names = try Files.entriesIfPresent(path) } catch {
+            throw BackupError("cannot list \(path): \(errnoText(error.code))")
         }
         return names.sorted { $0.utf8.lexicographicallyPrecedes($1.utf8) }
     }

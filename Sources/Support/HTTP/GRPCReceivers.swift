@@ -1,17 +1,17 @@
 import Basics
-import NIOCore
+package import NIOCore
 
 /// Drops what comes: for requests that are answered already.
-final class IgnoringReceiver: HTTPRequestReceiver {
+package final class IgnoringReceiver: HTTPRequestReceiver {
     private let stream: any HTTPServerStream
 
-    init(_ stream: any HTTPServerStream) {
+    package init(_ stream: any HTTPServerStream) {
         self.stream = stream
     }
 
-    func receive(_ bytes: ByteBuffer) { stream.consumed(bytes.readableBytes) }
-    func receiveEnd() {}
-    func cancelled() {}
+    package func receive(_ bytes: ByteBuffer) { stream.consumed(bytes.readableBytes) }
+    package func receiveEnd() {}
+    package func cancelled() {}
 }
 
 /// A unary call: collects its one message, and is what the answer goes through.

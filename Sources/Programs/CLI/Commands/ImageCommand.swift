@@ -15,13 +15,12 @@ struct ImageCommand: AsyncParsableCommand {
     struct Location: ParsableArguments, ClusterFlags {
         @OptionGroup var cluster: ClusterNameFlag
 
-        @Option(help: "Data directory of the running cluster.")
-        var dataDir: Defaulted = Defaulted(ContainerImage.localDataDir)
+        @OptionGroup var local: LocalDataDirFlag
 
-        var clusterRequest: ClusterRequest? { cluster.request(dataDir) }
+        var clusterRequest: ClusterRequest? { cluster.request(local.dataDir) }
 
         func directory() throws(CommandError) -> DataDirectory {
-            cluster.request(dataDir).directory
+            cluster.request(local.dataDir).directory
         }
     }
 
@@ -46,14 +45,13 @@ struct ImageCommand: AsyncParsableCommand {
         @Option(help: ArgumentHelp("A name for the image, if it has none.", valueName: "image"))
         var tag: String?
 
-        @Option(help: "Data directory of the running cluster.")
-        var dataDir: Defaulted = Defaulted(ContainerImage.localDataDir)
+        @OptionGroup var local: LocalDataDirFlag
 
         func validate() throws {
             if let from, !["docker", "podman"].contains(from) {
                 throw ValidationError("--from is docker or podman, not \(from)")
             }
-            if name != nil, tag != nil, dataDir.given != nil {
+            if name != nil, tag != nil, local.dataDir.given != nil {
                 throw ValidationError("with --data-dir, give either --name or --tag")
             }
             let images: [(String, String?)] = [
@@ -90,17 +88,19 @@ struct ImageCommand: AsyncParsableCommand {
             return (from == "podman" && !isID) || (from != nil && file.contains("@")) ? file : nil
         }
 
-        var clusterRequest: ClusterRequest? { ClusterRequest(name: clusterName, dataDir: dataDir) }
+        var clusterRequest: ClusterRequest? {
+            ClusterRequest(name: clusterName, dataDir: local.dataDir)
+        }
 
         /// Nil where `--name` is absent or names the image.
         private var clusterName: String? {
-            guard let name, dataDir.given == nil else { return nil }
-            let mayNameImage = DataDirectory(dataDir.value).hasLayout || name.contains(":")
+            guard let name, local.dataDir.given == nil else { return nil }
+            let mayNameImage = DataDirectory(local.dataDir.value).hasLayout || name.contains(":")
             return tag == nil && mayNameImage && !NamedCluster.exists(name) ? nil : name
         }
 
         private func target() throws(CommandError) -> (DataDirectory, image: String?) {
-            let directory = ClusterRequest(name: clusterName, dataDir: dataDir).directory
+            let directory = ClusterRequest(name: clusterName, dataDir: local.dataDir).directory
             return (directory, clusterName == nil ? tag ?? name : tag)
         }
     }

@@ -15,10 +15,13 @@ import Supervisor
 struct StoreConnectionOptions: ParsableArguments, ClusterFlags {
     @OptionGroup var cluster: ClusterNameFlag
 
-    @Option(help: "Cluster data directory, which supplies endpoints and certificates.")
-    var dataDir: Defaulted = Defaulted(ContainerImage.localDataDir)
+    @OptionGroup var local: LocalDataDirFlag
 
-    @Option(help: "Comma-separated endpoints instead, for example https://127.0.0.1:2379.")
+    @Option(
+        help: """
+            Comma-separated endpoints instead of the data directory's, for example \
+            https://127.0.0.1:2379.
+            """)
     var endpoints: String?
 
     @Option(help: "CA certificate of the servers (PEM file).")
@@ -35,7 +38,7 @@ struct StoreConnectionOptions: ParsableArguments, ClusterFlags {
 
     /// The data directory, if that is what was given.
     var directory: DataDirectory? { clusterRequest?.directory }
-    var clusterRequest: ClusterRequest? { endpoints == nil ? cluster.request(dataDir) : nil }
+    var clusterRequest: ClusterRequest? { endpoints == nil ? cluster.request(local.dataDir) : nil }
 
     func validate() throws {
         if cluster.name != nil, endpoints != nil {
@@ -98,7 +101,7 @@ struct StoreConnection {
                 authorityPath: options.cacert, certificatePath: options.cert,
                 keyPath: options.key)
         }
-        let directory = options.cluster.request(options.dataDir).directory
+        let directory = options.cluster.request(options.local.dataDir).directory
         let layout = try directory.readLayout()
         let pki = directory.pkiPath
         return layout.externalStore

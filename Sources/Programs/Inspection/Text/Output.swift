@@ -2,6 +2,7 @@ import Basics
 import Documents
 import Glibc
 import Host
+import Recovery
 
 /// Lines on standard output, buffered; as text or as JSON documents.
 final class Output {
@@ -94,15 +95,7 @@ final class Output {
 
     /// `1.2 MiB` and the like.
     static func size(_ bytes: Int64) -> String {
-        if bytes < 1024 { return "\(bytes) B" }
-        var value = bytes
-        var units = ["KiB", "MiB", "GiB", "TiB"][...]
-        while value >= 1024 * 1024, units.count > 1 {
-            value /= 1024
-            units = units.dropFirst()
-        }
-        let tenths = value * 10 / 1024
-        return "\(tenths / 10).\(tenths % 10) \(units.first ?? "")"
+        bytes < 0 ? "\(bytes) B" : byteText(UInt64(bytes))
     }
 }
 

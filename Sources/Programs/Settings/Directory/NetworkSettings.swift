@@ -98,15 +98,7 @@ package struct NetworkSettings: Sendable, Hashable {
     package static func read(_ directory: DataDirectory) throws(CommandError) -> NetworkSettings {
         let path: String = path(in: directory)
         guard Files.exists(path) else { return NetworkSettings() }
-        let bytes: Bytes = try Files.load(path)
-        guard let json = try? JSON.parse(bytes), let format = json["format"]?.intValue else {
-            throw CommandError("\(path) is not JSON with a format number")
-        }
-        guard format <= formatVersion else {
-            throw CommandError(
-                "\(path): format \(format) is newer than this martlet understands",
-                exitCode: FatalExit.foreignDirectory.rawValue)
-        }
+        let json = try Files.loadJSON(path, formatMax: formatVersion)
         func field<Value>(_ key: String, _ parse: (String) -> Value?) throws(CommandError) -> Value
         {
             guard let value = json[key]?.stringValue.flatMap(parse) else {

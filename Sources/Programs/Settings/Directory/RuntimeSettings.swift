@@ -41,15 +41,7 @@ package struct RuntimeSettings: Sendable, Hashable {
     package static func read(_ directory: DataDirectory) throws(CommandError) -> RuntimeSettings {
         let path: String = directory.path + "/runtime.json"
         guard Files.exists(path) else { return RuntimeSettings() }
-        let bytes: Bytes = try Files.load(path)
-        guard let json = try? JSON.parse(bytes), let format = json["format"]?.intValue else {
-            throw CommandError("\(path) is not JSON with a format number")
-        }
-        guard format <= formatVersion else {
-            throw CommandError(
-                "\(path): format \(format) is newer than this martlet understands",
-                exitCode: FatalExit.foreignDirectory.rawValue)
-        }
+        let json = try Files.loadJSON(path, formatMax: formatVersion)
         let listed: [JSON] = json["mirrors"]?.elements ?? []
         let mirrors: [RegistryMirror] = listed.compactMap { RegistryMirror($0.stringValue ?? "") }
         guard let kind = Kind(rawValue: json["runtime"]?.stringValue ?? ""),

@@ -25,23 +25,10 @@ public enum FileSystem {
 
     /// Sorted; none if the directory does not exist.
     public static func names(in path: String) throws(ReplicaFailure) -> [String] {
-        guard let directory = unsafe opendir(path) else {
-            if errno == ENOENT { return [] }
-            throw failure("cannot list", path)
+        let names: [String]
+        do { names = try Files.entriesIfPresent(path) } catch {
+            throw failure("cannot list", path, code: error.code)
         }
-        defer { unsafe closedir(directory) }
-        var names: [String] = []
-        // Only errno tells a failure from the end.
-        errno = 0
-        while let entry = unsafe readdir(directory) {
-            defer { errno = 0 }
-            let name = unsafe withUnsafePointer(to: &entry.pointee.d_name) { pointer in
-                unsafe String(
-                    cString: UnsafeRawPointer(pointer).assumingMemoryBound(to: CChar.self))
-            }
-            if name != "." && name != ".." { names.append(name) }
-        }
-        guard errno == 0 else { throw failure("cannot list", path) }
         return names.sorted { isOrderedBefore(Array($0.utf8), Array($1.utf8)) }
     }
 

@@ -15,8 +15,7 @@ struct StoreRecover: ParsableCommand, ClusterFlags {
             """)
 
     @OptionGroup var cluster: ClusterNameFlag
-    @Option(help: "Cluster data directory.")
-    var dataDir: Defaulted = Defaulted(ContainerImage.localDataDir)
+    @OptionGroup var local: LocalDataDirFlag
     @Flag(help: "Confirm that the lost replicas will never be restarted.") var forceNewCluster =
         false
     @Option(help: "Number of the surviving replica (default: the most up to date).")
@@ -28,8 +27,8 @@ struct StoreRecover: ParsableCommand, ClusterFlags {
     @Option(help: "Add this to the revision to avoid reuse. On a joined host, 0 adds a billion.")
     var bumpRevision: Int64 = 0
 
-    var clusterRequest: ClusterRequest? { cluster.request(dataDir) }
-    private var directory: DataDirectory { cluster.request(dataDir).directory }
+    var clusterRequest: ClusterRequest? { cluster.request(local.dataDir) }
+    private var directory: DataDirectory { cluster.request(local.dataDir).directory }
 
     func validate() throws {
         if let replicas, ![1, 3, 5].contains(replicas) {
@@ -84,7 +83,8 @@ struct StoreRecover: ParsableCommand, ClusterFlags {
         var next =
             outcome.isLocalCluster
             ? (cluster.name == nil
-                ? Hints.current.martlet("up", in: dataDir.value) : Hints.current.martlet("start"))
+                ? Hints.current.martlet("up", in: local.dataDir.value)
+                : Hints.current.martlet("start"))
             : "start \(layout.replicas[0].name) with its flags but for --witness,"
                 + " and add others as to any cluster"
         if directory.isJoinedHost {
