@@ -1,6 +1,7 @@
 """The static checks and the test runner, on a scratch project with deliberate faults."""
 
 import pathlib
+import re
 import shutil
 import sys
 import tempfile
@@ -60,6 +61,22 @@ class CheckTests(unittest.TestCase):
                 done = self.lint(self.write(name, text))
                 self.assertEqual(done.code, 1, done)
                 self.assertIn(message, done.out + done.err)
+
+    def test_only_an_assertion_of_the_owner_counts(self):
+        refused = {
+            "Plain": "func f() { assert(count > 0) }",
+            "Alike": "func f() { assertionFailure() }",
+            "Constant": "func f() { assertOwner(true) }",
+            "Quoted": 'let text = "assertOwner(isLocked)"',
+            "Idle": "let idle: ExclusiveUse = ExclusiveUse()",
+            "Outer": "class Inner: @unchecked Sendable { func f() { owner.assertCurrent() } }"}
+        accepted = {
+            "Loop": "func f() { assertOwner(loop.inEventLoop) }",
+            "Begun": "let turn: ExclusiveUse; func f() { turn.begin() }"}
+        done = self.lint(self.write("Sources/Support/Host/New.swift", "".join(
+            f"class {name}: @unchecked Sendable {{ {body} }}\n"
+            for name, body in (refused | accepted).items())))
+        self.assertEqual(re.findall(r"(\w+) is @unchecked", done.out), list(refused))
 
     def test_a_target_declares_exactly_what_it_imports(self):
         self.write("Low/Low.swift", "import Glibc\n")
