@@ -533,9 +533,12 @@ func system(_ name: String, _ pkgConfig: String, apt: String) -> Target {
 
 func library(_ path: String, _ imports: String, name: String? = nil) -> Target {
     let name: String = name ?? words(path, separator: "/").last ?? path
+    let protos = [
+        "CRIClient": "cri", "DriverClient": "drivers", "EtcdMessages": "etcd", "GateCalls": "gate",
+    ]
     return .target(
         name: name, dependencies: dependencies(imports), path: path,
-        exclude: ["CRIClient": ["cri.proto"], "DriverClient": ["drivers.proto"]][name] ?? [],
+        exclude: protos[name].map { [$0 + ".proto"] } ?? [],
         swiftSettings: settings(name))
 }
 

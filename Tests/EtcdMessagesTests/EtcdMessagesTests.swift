@@ -196,7 +196,7 @@ struct EtcdMessagesTests {
 
     @Test func `Strings are UTF-8 or refused, keys and values are any bytes`() throws {
         #expect(try AuthRequest(protobuf: [0x0a, 0x02, 0xc3, 0xa9]).name == [0xc3, 0xa9])
-        let valid = try MemberChangeRequest(protobuf: [0x0a, 0x02, 0xc3, 0xa9], isAddition: true)
+        let valid = try MemberAddRequest(protobuf: [0x0a, 0x02, 0xc3, 0xa9])
         #expect(valid.peerURLs == ["\u{e9}"])
         // A byte that none begins with, one cut short, a surrogate, and one longer than it need be.
         let wrong: [Bytes] = [[0xff], [0x61, 0xc3], [0xed, 0xa0, 0x80], [0xc0, 0x80]]
@@ -217,7 +217,7 @@ struct EtcdMessagesTests {
                 try RevokePermissionRequest(protobuf: one)
             }
             #expect(throws: DecodingFailure.self, "\(text)") {
-                try MemberChangeRequest(protobuf: one, isAddition: true)
+                try MemberAddRequest(protobuf: one)
             }
             #expect(try PutRequest(protobuf: one).key == text)
             #expect(try PutRequest(protobuf: two).value == text)

@@ -53,7 +53,7 @@ enum CodecProperties {
         case 6: roundTrip(CommitRequest.self, body)
         case 7: _ = try? LeaseRequest(protobuf: body)
         case 8: _ = try? AlarmRequest(protobuf: body)
-        default: _ = try? LeaseRequest(grant: body)
+        default: _ = try? LeaseGrantRequest(protobuf: body)
         }
     }
 

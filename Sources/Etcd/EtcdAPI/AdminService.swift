@@ -73,10 +73,7 @@ public enum AdminService {
         admin.readCopy(request) { result in
             reply(result) { response in
                 var writer = ProtobufWriter()
-                writer.write(1, ResponseHeader(revision: response.revision))
-                for found in response.keyValues { writer.write(2, found) }
-                writer.write(3, response.more)
-                writer.write(4, response.count)
+                response.encode(to: &writer, header: ResponseHeader(revision: response.revision))
                 return writer.bytes
             }
         }

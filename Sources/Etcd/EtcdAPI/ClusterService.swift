@@ -85,6 +85,8 @@ struct ClusterService: Sendable {
         response.raftTerm = status.term
         response.raftAppliedIndex = status.appliedIndex
         response.isLearner = status.isLearner
+        // No downgrade is under way, nor ever will be.
+        response.downgrade = DowngradeInfo()
         if status.leaderID == 0 { response.errors.append(StoreError.noLeader.message) }
         if status.isDivergent {
             response.errors.append("martlet: this replica's state waits for the leader's snapshot")
@@ -119,9 +121,11 @@ struct ClusterService: Sendable {
     private func list(_ request: AlarmRequest, _ reply: GRPCReply) {
         store.status { result in
             reply(result) { status in
-                let kinds = status.raised.map { ($0.memberID, AlarmKind($0.kind)) }
+                let kinds = status.raised.map {
+                    AlarmMember(memberID: $0.memberID, kind: AlarmKind($0.kind))
+                }
                 return response(
-                    status, kinds.filter { request.kind == .none || $0.1 == request.kind })
+                    status, kinds.filter { request.kind == .none || $0.kind == request.kind })
             }
         }
     }
@@ -145,14 +149,14 @@ struct ClusterService: Sendable {
             let wasRaised = status.raised.contains { $0.memberID == memberID && $0.kind == kind }
             guard wasRaised != isRaised else { return reply(response(status, [])) }
             store.changeAlarm(change) { result in
-                reply(result) { _ in response(status, [(memberID, request.kind)]) }
+                reply(result) { _ in
+                    response(status, [AlarmMember(memberID: memberID, kind: request.kind)])
+                }
             }
         }
     }
 
-    private func response(
-        _ status: StoreStatus, _ alarms: [(memberID: UInt64, kind: AlarmKind)]
-    ) -> Bytes {
+    private func response(_ status: StoreStatus, _ alarms: [AlarmMember]) -> Bytes {
         AlarmResponse(header: HeaderSource.header(status), alarms: alarms).protobufBytes
     }
 }

@@ -5,25 +5,17 @@ import HTTP
 
 /// `Maintenance.Downgrade`. There is no older version of this store to go to, so each of its
 /// requests gets the error with which etcd refuses an impossible one.
-enum DowngradeRequest {
+extension DowngradeRequest {
     static func refusal(of message: Bytes) -> GRPCStatus {
-        var action: UInt64 = 0
-        var version = ""
+        let request: DowngradeRequest
         do throws(DecodingFailure) {
-            var reader = ProtobufReader(message, "DowngradeRequest")
-            while let field = try reader.next() {
-                switch field {
-                case 1: action = try reader.unsigned()
-                case 2: version = try reader.text()
-                default: try reader.skip()
-                }
-            }
+            request = try DowngradeRequest(protobuf: message)
         } catch {
             return GRPCStatus(error)
         }
-        switch action {
+        switch request.action {
         case 0, 1:
-            return isVersion(version)
+            return isVersion(request.version)
                 ? GRPCStatus(.invalidArgument, "etcdserver: invalid downgrade target version")
                 : GRPCStatus(
                     .invalidArgument, "etcdserver: wrong downgrade target version format")

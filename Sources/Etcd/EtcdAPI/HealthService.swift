@@ -25,12 +25,7 @@ struct HealthService: Sendable {
 
     /// The server as a whole has the empty name; no other service has a state of its own.
     private func isOfServer(_ message: Bytes) throws(DecodingFailure) -> Bool {
-        var reader = ProtobufReader(message, "HealthCheckRequest")
-        var name = ""
-        while let field = try reader.next() {
-            if field == 1 { name = try reader.text() } else { try reader.skip() }
-        }
-        return name.isEmpty
+        try HealthCheckRequest(protobuf: message).service.isEmpty
     }
 
     private func check(_ message: Bytes, _ reply: GRPCReply) {
@@ -79,8 +74,6 @@ struct HealthService: Sendable {
     }
 
     private func response(_ serving: Serving) -> Bytes {
-        var writer = ProtobufWriter()
-        writer.write(1, serving.rawValue)
-        return writer.bytes
+        HealthCheckResponse(status: serving.rawValue).protobufBytes
     }
 }

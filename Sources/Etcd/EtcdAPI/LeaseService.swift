@@ -31,17 +31,14 @@ struct LeaseService: StoreService {
     }
 
     private func grant(_ message: Bytes, _ reply: GRPCReply) {
-        let request = decode(reply) { () throws(DecodingFailure) in
-            try LeaseRequest(grant: message)
-        }
-        guard let request else { return }
+        guard let request: LeaseGrantRequest = decode(message, reply) else { return }
         store.leaseGrant(id: request.id, ttlSeconds: request.ttlSeconds) { result in
             withHeader { header in reply(result) { granted($0, header).protobufBytes } }
         }
     }
 
     private func revoke(_ message: Bytes, _ reply: GRPCReply) {
-        guard let request = lease(message, reply) else { return }
+        guard let request: LeaseRequest = decode(message, reply) else { return }
         store.leaseRevoke(id: request.id) { result in
             reply(result) {
                 HeaderOnlyResponse(header: headers.header(revision: $0)).protobufBytes
@@ -50,7 +47,7 @@ struct LeaseService: StoreService {
     }
 
     private func timeToLive(_ message: Bytes, _ reply: GRPCReply) {
-        guard let request = lease(message, reply) else { return }
+        guard let request: LeaseRequest = decode(message, reply) else { return }
         store.leaseTimeToLive(id: request.id, keys: request.wantsKeys) { result in
             withHeader { header in
                 reply(timeToLive(result, id: request.id, header)) { $0.protobufBytes }
@@ -61,7 +58,10 @@ struct LeaseService: StoreService {
     private func list(_ reply: GRPCReply) {
         store.leases { result in
             withHeader { header in
-                reply(result) { LeaseListResponse(header: header, ids: $0).protobufBytes }
+                reply(result) {
+                    LeaseListResponse(header: header, leases: $0.map(ListedLease.init(id:)))
+                        .protobufBytes
+                }
             }
         }
     }
@@ -73,15 +73,11 @@ struct LeaseService: StoreService {
         }
     }
 
-    private func lease(_ message: Bytes, _ reply: GRPCReply) -> LeaseRequest? {
-        decode(reply) { () throws(DecodingFailure) in try LeaseRequest(protobuf: message) }
-    }
-
-    private func decode(
-        _ reply: GRPCReply, _ read: () throws(DecodingFailure) -> LeaseRequest
-    ) -> LeaseRequest? {
+    private func decode<Request: ProtobufDecodable>(_ message: Bytes, _ reply: GRPCReply)
+        -> Request?
+    {
         do throws(DecodingFailure) {
-            return try read()
+            return try Request(protobuf: message)
         } catch {
             reply(GRPCStatus(error))
             return nil

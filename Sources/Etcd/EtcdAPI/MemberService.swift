@@ -19,19 +19,17 @@ struct MemberService: Sendable {
 
     func register(on router: inout GRPCRouter) {
         router.unary("/etcdserverpb.Cluster/MemberAdd", rootOf: access) { message, _, reply in
-            take(message, isAddition: true, reply) { (request) throws(StoreError) in
-                try add(request)
-            }
+            take(message, reply, add)
         }
         router.unary("/etcdserverpb.Cluster/MemberRemove", rootOf: access) { message, _, reply in
-            take(message, reply) { .remove($0.id) }
+            take(message, reply) { (request: MemberChangeRequest) in .remove(request.id) }
         }
         router.unary("/etcdserverpb.Cluster/MemberPromote", rootOf: access) { message, _, reply in
-            take(message, reply) { .promote($0.id) }
+            take(message, reply) { (request: MemberChangeRequest) in .promote(request.id) }
         }
         router.unary("/etcdserverpb.Cluster/MemberUpdate", rootOf: access) { message, _, reply in
             store.status { result in
-                take(message, reply) { (request) throws(StoreError) in
+                take(message, reply) { (request: MemberChangeRequest) throws(StoreError) in
                     let update: MemberRequest = try update(request)
                     try checkScheme(of: request, try result.get())
                     return update
@@ -43,15 +41,15 @@ struct MemberService: Sendable {
         }
     }
 
-    private func add(_ request: MemberChangeRequest) throws(StoreError) -> MemberRequest {
-        let address = try address(of: request)
+    private func add(_ request: MemberAddRequest) throws(StoreError) -> MemberRequest {
+        let address = try address(in: request.peerURLs)
         return .add(
             ReplicaMember(id: 0, name: "", peerHost: address.host, peerPort: address.port),
             staysLearner: request.isLearner)
     }
 
     private func update(_ request: MemberChangeRequest) throws(StoreError) -> MemberRequest {
-        let address = try address(of: request)
+        let address = try address(in: request.peerURLs)
         return .update(request.id, host: address.host, port: address.port)
     }
 
@@ -65,21 +63,19 @@ struct MemberService: Sendable {
         throw StoreError(.invalid, "the scheme of the peer URL \(old) cannot be changed")
     }
 
-    private func address(
-        of request: MemberChangeRequest
-    ) throws(StoreError) -> (host: String, port: Int) {
-        guard request.peerURLs.count == 1, let address = PeerAddress(url: request.peerURLs[0])
+    private func address(in urls: [String]) throws(StoreError) -> (host: String, port: Int) {
+        guard urls.count == 1, let address = PeerAddress(url: urls[0])
         else { throw .badPeerURL }
         return (address.host, address.port)
     }
 
-    private func take(
-        _ message: Bytes, isAddition: Bool = false, _ reply: GRPCReply,
-        _ make: (MemberChangeRequest) throws(StoreError) -> MemberRequest
+    private func take<Request: ProtobufDecodable>(
+        _ message: Bytes, _ reply: GRPCReply,
+        _ make: (Request) throws(StoreError) -> MemberRequest
     ) {
         let request: MemberRequest
         do throws(DecodingFailure) {
-            let decoded = try MemberChangeRequest(protobuf: message, isAddition: isAddition)
+            let decoded = try Request(protobuf: message)
             do throws(StoreError) {
                 request = try make(decoded)
             } catch {
@@ -138,9 +134,12 @@ struct MemberService: Sendable {
                     }
                 default: break
                 }
-                return MemberChangeResponse(
-                    header: HeaderSource.memberHeader(status), member: added, members: members
-                ).protobufBytes
+                let header = HeaderSource.memberHeader(status)
+                guard let added else {
+                    return MemberListResponse(header: header, members: members).protobufBytes
+                }
+                return MemberAddResponse(header: header, member: added, members: members)
+                    .protobufBytes
             }
         }
     }
@@ -148,7 +147,7 @@ struct MemberService: Sendable {
     private func moveLeader(_ message: Bytes, _ reply: GRPCReply) {
         let target: UInt64
         do throws(DecodingFailure) {
-            target = try MemberChangeRequest(protobuf: message, isAddition: false).id
+            target = try MemberChangeRequest(protobuf: message).id
         } catch {
             return reply(GRPCStatus(error))
         }

@@ -123,7 +123,7 @@ public final class RemoteStore: Store {
     public func leaseGrant(
         id: Int64, ttlSeconds: Int64, _ done: @escaping Completion<LeaseStatus>
     ) {
-        let request = LeaseRequest(id: id, ttlSeconds: ttlSeconds).grantBytes
+        let request = LeaseGrantRequest(ttlSeconds: ttlSeconds, id: id).protobufBytes
         call("/etcdserverpb.Lease/LeaseGrant", request) { (result: Result<LeaseResponse, _>) in
             done(
                 result.map {
@@ -165,7 +165,7 @@ public final class RemoteStore: Store {
 
     public func leases(_ done: @escaping Completion<[Int64]>) {
         read("/etcdserverpb.Lease/LeaseLeases", []) { (result: Result<LeaseListResponse, _>) in
-            done(result.map(\.ids))
+            done(result.map { $0.leases.map(\.id) })
         }
     }
 

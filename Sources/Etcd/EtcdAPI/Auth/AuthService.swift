@@ -45,7 +45,7 @@ struct AuthService: Sendable {
     private func registerUsers(on router: inout GRPCRouter) {
         router.unary("/etcdserverpb.Auth/UserAdd") { message, context, reply in
             with(message, reply) { (request: AuthRequest) in
-                guard !request.hasNoPassword, !request.name.isEmpty else {
+                guard request.options?.hasNoPassword != true, !request.name.isEmpty else {
                     return change(.addUser(request.name, passwordHash: nil), context, reply)
                 }
                 changeHashed(request.other, context, reply) { hash in
@@ -155,9 +155,7 @@ struct AuthService: Sendable {
         desk.check(request.password, of: request.name, hash) { result in
             let token = result.flatMap { login($0, request.name, snapshot) }
             reply(token.mapError { refusal ?? $0 }) { token in
-                var response = AuthResponse(header: headers.header())
-                response.token = token
-                return response.protobufBytes
+                AuthenticateResponse(header: headers.header(), token: token).protobufBytes
             }
         }
     }

@@ -21,23 +21,15 @@ extension EtcdDatabase {
         }
         try writer.begin(bucket: Bytes("authRoles".utf8))
         for (name, permissions) in inOrder(auth?.roles ?? [:]) {
-            var message = ProtobufWriter()
-            message.write(1, name)
-            for permission in permissions { message.write(2, permission) }
-            try writer.add(name, message.bytes)
+            let stored = StoredRole(name: name, permissions: permissions)
+            try writer.add(name, stored.protobufBytes)
         }
         try writer.begin(bucket: Bytes("authUsers".utf8))
         for (name, user) in inOrder(auth?.users ?? [:]) {
-            var message = ProtobufWriter()
-            message.write(1, name)
-            message.write(2, user.passwordHash ?? [])
-            for role in user.roles { message.writeElement(3, role) }
-            if user.passwordHash == nil {
-                var options = ProtobufWriter()
-                options.write(1, true)
-                message.writeElement(4, options.bytes)
-            }
-            try writer.add(name, message.bytes)
+            let stored = StoredUser(
+                name: name, passwordHash: user.passwordHash ?? [], roles: user.roles,
+                options: user.passwordHash == nil ? UserAddOptions(hasNoPassword: true) : nil)
+            try writer.add(name, stored.protobufBytes)
         }
     }
 
@@ -61,7 +53,7 @@ extension EtcdDatabase {
             key, value throws(EtcdDatabaseError) in
             let name = Bytes(key)
             let role = try named(path, "role \(name.readable)") { () throws(DecodingFailure) in
-                try RoleRecord(protobuf: Bytes(value))
+                try StoredRole(protobuf: Bytes(value))
             }
             auth.roles[name] = role.permissions.sorted { $0.isBefore($1) }
         }
@@ -70,7 +62,7 @@ extension EtcdDatabase {
             let name = Bytes(key)
             auth.users[name] = try named(path, "user \(name.readable)") {
                 () throws(DecodingFailure) in
-                try UserRecord(protobuf: Bytes(value)).user
+                try StoredUser(protobuf: Bytes(value)).user
             }
         }
         guard !auth.users.isEmpty || !auth.roles.isEmpty else { return nil }
@@ -87,38 +79,10 @@ extension EtcdDatabase {
     }
 }
 
-/// `authpb.Role`.
-private struct RoleRecord: ProtobufDecodable {
-    var permissions: [Permission] = []
-
-    static var messageName: String { "Role" }
-
-    init(from reader: inout ProtobufReader) throws(DecodingFailure) {
-        while let field = try reader.next() {
-            switch field {
-            case 2: permissions.append(try Permission(within: &reader))
-            default: try reader.skip()
-            }
-        }
-    }
-}
-
-/// `authpb.User`.
-private struct UserRecord: ProtobufDecodable {
-    var user = AuthState.User()
-
-    static var messageName: String { "User" }
-
-    init(from reader: inout ProtobufReader) throws(DecodingFailure) {
-        while let field = try reader.next() {
-            switch field {
-            case 2:
-                let hash = try reader.bytes()
-                user.passwordHash = hash.isEmpty ? nil : hash
-            case 3: user.roles.append(try reader.bytes())
-            default: try reader.skip()
-            }
-        }
-        user.roles.sort(by: isOrderedBefore)
+extension StoredUser {
+    fileprivate var user: AuthState.User {
+        var user = AuthState.User(passwordHash: passwordHash.isEmpty ? nil : passwordHash)
+        user.roles = roles.sorted(by: isOrderedBefore)
+        return user
     }
 }

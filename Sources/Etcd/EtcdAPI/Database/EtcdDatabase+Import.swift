@@ -46,7 +46,7 @@ extension EtcdDatabase {
         var history = HistoryImport(into: keyspace, compactRevision: meta.compactRevision)
         _ = try reader.forEach(in: Bytes("lease".utf8)) { key, value throws(EtcdDatabaseError) in
             let lease = try named(path, "lease \(Bytes(key).hex)") { () throws(DecodingFailure) in
-                try LeaseRecord(protobuf: Bytes(value))
+                try StoredLease(protobuf: Bytes(value))
             }
             imported.leases += 1
             try named(path, "bucket lease") { () throws(KeyspaceError) in
@@ -159,25 +159,5 @@ struct EtcdMeta {
             compacted = max(compacted, Int64(EtcdDatabase.bigEndian(value.prefix(8))))
         }
         compactRevision = compacted
-    }
-}
-
-/// `leasepb.Lease`.
-private struct LeaseRecord: ProtobufDecodable {
-    var id: Int64 = 0
-    var ttlSeconds: Int64 = 0
-    var remainingSeconds: Int64 = 0
-
-    static var messageName: String { "Lease" }
-
-    init(from reader: inout ProtobufReader) throws(DecodingFailure) {
-        while let field = try reader.next() {
-            switch field {
-            case 1: id = try reader.signed()
-            case 2: ttlSeconds = try reader.signed()
-            case 3: remainingSeconds = try reader.signed()
-            default: try reader.skip()
-            }
-        }
     }
 }

@@ -38,11 +38,9 @@ public enum EtcdDatabase {
         }
         try writer.begin(bucket: Bytes("lease".utf8))
         for lease in leases.sorted(by: { UInt64(bitPattern: $0.id) < UInt64(bitPattern: $1.id) }) {
-            var message = ProtobufWriter()
-            message.write(1, lease.id)
-            message.write(2, lease.granted)
-            if lease.remaining < lease.granted { message.write(3, lease.remaining) }
-            try writer.add(bigEndian(UInt64(bitPattern: lease.id)), message.bytes)
+            var stored = StoredLease(id: lease.id, ttlSeconds: lease.granted)
+            if lease.remaining < lease.granted { stored.remainingSeconds = lease.remaining }
+            try writer.add(bigEndian(UInt64(bitPattern: lease.id)), stored.protobufBytes)
         }
         for name in ["members", "members_removed", "meta"] {
             try writer.begin(bucket: Bytes(name.utf8))

@@ -225,11 +225,11 @@ extension Claim {
     static func serve(
         _ message: Bytes, _ stream: GRPCServerStream, _ store: any Store, _ headers: HeaderSource,
         isLock: Bool = false,
-        _ content: @escaping @Sendable (RecipeRequest, Held) -> RecipeResponse.Content
+        _ response: @escaping @Sendable (ResponseHeader, RecipeRequest, Held) -> Bytes
     ) -> (() -> Void)? {
         let request: RecipeRequest
         do throws(DecodingFailure) {
-            request = try RecipeRequest(named: message)
+            request = try RecipeRequest(protobuf: message)
         } catch {
             stream.finish(GRPCStatus(error))
             return nil
@@ -241,8 +241,7 @@ extension Claim {
             switch result {
             case .success(let held):
                 let header = headers.header(revision: held.storeRevision)
-                stream.answer(
-                    RecipeResponse(header: header, content(request, held)).protobufBytes)
+                stream.answer(response(header, request, held))
             case .failure(let status): stream.finish(status)
             }
         }

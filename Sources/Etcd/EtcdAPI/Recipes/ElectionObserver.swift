@@ -46,7 +46,7 @@ final class ElectionObserver: @unchecked Sendable {
         if let leader = response.keyValues.first, leader.modRevision != toldRevision {
             toldRevision = leader.modRevision
             let header = headers.header(revision: response.revision)
-            stream.send(RecipeResponse(header: header, .keyValue(leader)).protobufBytes)
+            stream.send(LeaderResponse(header: header, leader: leader).protobufBytes)
         }
         guard stream.isWritable else {
             return stream.whenWritable { if !self.isOver { self.look() } }

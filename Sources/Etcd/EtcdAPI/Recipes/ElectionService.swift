@@ -19,11 +19,11 @@ struct ElectionService: StoreService {
                     stream.finish(refusal)
                     return nil
                 }
-                return Claim.serve(message, stream, store, headers) { request, held in
-                    .leader(
-                        LeaderKey(
-                            name: request.name, key: held.key, revision: held.createRevision,
-                            lease: held.lease))
+                return Claim.serve(message, stream, store, headers) { header, request, held in
+                    let leader = LeaderKey(
+                        name: request.name, key: held.key, revision: held.createRevision,
+                        lease: held.lease)
+                    return CampaignResponse(header: header, leader: leader).protobufBytes
                 }
             }
         }
@@ -50,7 +50,7 @@ struct ElectionService: StoreService {
 
     private func leader(_ message: Bytes, _ reply: GRPCReply) {
         do throws(DecodingFailure) {
-            let request = try RecipeRequest(named: message)
+            let request = try RecipeRequest(protobuf: message)
             store.range(.oldest(under: request.name)) { result in
                 switch result {
                 case .success(let response):
@@ -58,7 +58,7 @@ struct ElectionService: StoreService {
                         return reply(GRPCStatus(.unknown, "election: no leader"))
                     }
                     let header = headers.header(revision: response.revision)
-                    reply(RecipeResponse(header: header, .keyValue(leader)).protobufBytes)
+                    reply(LeaderResponse(header: header, leader: leader).protobufBytes)
                 case .failure(let error): reply(GRPCStatus(error))
                 }
             }
@@ -73,9 +73,9 @@ struct ElectionService: StoreService {
         _ change: (LeaderKey, Bytes) -> Operation
     ) {
         if let refusal = limits.refusal(of: message) { return reply(refusal) }
-        let request: RecipeRequest
+        let request: ProclaimRequest
         do throws(DecodingFailure) {
-            request = try RecipeRequest(led: message)
+            request = try ProclaimRequest(protobuf: message)
         } catch {
             return reply(GRPCStatus(error))
         }
@@ -90,7 +90,7 @@ struct ElectionService: StoreService {
             switch result {
             case .success(let response) where response.succeeded || mayBeDeposed:
                 let header = headers.header(revision: response.revision)
-                reply(RecipeResponse(header: header).protobufBytes)
+                reply(HeaderOnlyResponse(header: header).protobufBytes)
             case .success: reply(GRPCStatus(.unknown, "election: not leader"))
             case .failure(let error): reply(GRPCStatus(error))
             }
@@ -99,7 +99,7 @@ struct ElectionService: StoreService {
 
     private func observe(_ message: Bytes, _ stream: GRPCServerStream) -> (() -> Void)? {
         do throws(DecodingFailure) {
-            let request = try RecipeRequest(named: message)
+            let request = try RecipeRequest(protobuf: message)
             let observer = ElectionObserver(store, headers, stream, name: request.name)
             observer.begin()
             return { observer.cancel() }

@@ -14,8 +14,9 @@ struct LockService: StoreService {
         router.stream("/v3lockpb.Lock/Lock", kind: .unary) { context, stream in
             RecipeCall(stream) { message in
                 guard let store = admitted(context, stream)?.store else { return nil }
-                return Claim.serve(message, stream, store, headers, isLock: true) { _, held in
-                    .key(held.key)
+                return Claim.serve(message, stream, store, headers, isLock: true) {
+                    header, _, held in
+                    LockResponse(header: header, key: held.key).protobufBytes
                 }
             }
         }
@@ -26,12 +27,12 @@ struct LockService: StoreService {
 
     private func unlock(_ message: Bytes, _ reply: GRPCReply) {
         do throws(DecodingFailure) {
-            let key = try RecipeRequest(named: message).name
+            let key = try RecipeRequest(protobuf: message).name
             guard !key.isEmpty else { return reply(GRPCStatus(StoreError.emptyKey)) }
             let request = TransactionRequest(success: [.deleteRange(DeleteRangeRequest(.key(key)))])
             store.transaction(request) { result in
                 reply(result) {
-                    RecipeResponse(header: headers.header(revision: $0.revision)).protobufBytes
+                    HeaderOnlyResponse(header: headers.header(revision: $0.revision)).protobufBytes
                 }
             }
         } catch {

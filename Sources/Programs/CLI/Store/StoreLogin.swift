@@ -18,12 +18,12 @@ enum StoreLogin {
         guard let colon = user.firstIndex(of: ":"), colon > user.startIndex else {
             throw CommandError("bad --user: it is NAME:PASSWORD")
         }
-        var request = ProtobufWriter()
-        request.write(1, String(user[..<colon]))
-        request.write(2, String(user[user.index(after: colon)...]))
+        let request = PasswordRequest(
+            name: Bytes(user[..<colon].utf8), password: Bytes(user[colon...].dropFirst().utf8)
+        ).protobufBytes
         let channel = GRPCChannel(endpoints: endpoints, tls: tls, group: group)
         defer { channel.close() }
-        switch await channel.call("/etcdserverpb.Auth/Authenticate", request.bytes, seconds: 10) {
+        switch await channel.call("/etcdserverpb.Auth/Authenticate", request, seconds: 10) {
         case .failure(GRPCStatus.tryElsewhere):
             throw CommandError(
                 "login: \(await StoreConnection.refusals(of: endpoints, tls, group)); a member"
@@ -31,18 +31,11 @@ enum StoreLogin {
             )
         case .failure(let status): throw CommandError("login: \(status.message)")
         case .success(let response):
-            do throws(DecodingFailure) { return try token(in: response) } catch {
+            do throws(DecodingFailure) {
+                return try AuthenticateResponse(protobuf: response).token
+            } catch {
                 throw CommandError("login: \(error)")
             }
         }
-    }
-
-    private static func token(in response: Bytes) throws(DecodingFailure) -> String {
-        var reader = ProtobufReader(response, "AuthenticateResponse")
-        var token = ""
-        while let field = try reader.next() {
-            if field == 2 { token = try reader.text() } else { try reader.skip() }
-        }
-        return token
     }
 }

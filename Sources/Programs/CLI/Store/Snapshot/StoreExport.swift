@@ -126,9 +126,9 @@ final class DatabaseDownload: GRPCClientReceiver, @unchecked Sendable {
         owner.assertCurrent()
         guard failure == nil else { return }
         do {
-            let piece = try SnapshotPiece(protobuf: message)
+            let piece = try SnapshotResponse(protobuf: message)
             try write(piece.blob)
-            done.revision = piece.revision
+            done.revision = piece.header.revision
             done.bytes += UInt64(piece.blob.count)
             progress.update(done: done.bytes, of: done.bytes + piece.remainingBytes)
         } catch {
@@ -159,26 +159,6 @@ final class DatabaseDownload: GRPCClientReceiver, @unchecked Sendable {
             }
             guard count > 0 else { throw Files.failure("cannot write", "the file") }
             written += count
-        }
-    }
-}
-
-/// `SnapshotResponse`, as far as it is read.
-private struct SnapshotPiece: ProtobufDecodable {
-    var revision: Int64 = 0
-    var remainingBytes: UInt64 = 0
-    var blob = Bytes()
-
-    static var messageName: String { "SnapshotResponse" }
-
-    init(from reader: inout ProtobufReader) throws(DecodingFailure) {
-        while let field = try reader.next() {
-            switch field {
-            case 1: revision = try ResponseHeader(within: &reader).revision
-            case 2: remainingBytes = try reader.unsigned()
-            case 3: blob = try reader.bytes()
-            default: try reader.skip()
-            }
         }
     }
 }
