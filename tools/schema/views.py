@@ -4,28 +4,32 @@ from schema.table import EXTENSION_KINDS, META, Field, Table
 
 # The kinds that plugins read.
 ROOTS = {
-    "core": "ConfigMap Endpoints Event LimitRange Namespace Node PersistentVolume"
-            " PersistentVolumeClaim Pod ReplicationController ResourceQuota Secret Service"
-            " ServiceAccount",
+    "core": "Binding ConfigMap Endpoints Event LimitRange Namespace Node PersistentVolume"
+            " PersistentVolumeClaim Pod PodTemplate ReplicationController ResourceQuota Secret"
+            " Service ServiceAccount",
+    "admission": "AdmissionReview",
     "admissionregistration": "MutatingAdmissionPolicy MutatingAdmissionPolicyBinding"
                              " MutatingWebhookConfiguration ValidatingAdmissionPolicy"
                              " ValidatingAdmissionPolicyBinding ValidatingWebhookConfiguration",
     "apps": "ControllerRevision DaemonSet Deployment ReplicaSet StatefulSet",
     "authentication": "TokenRequest TokenReview",
-    "authorization": "SubjectAccessReview",
+    "authorization": "SelfSubjectRulesReview SubjectAccessReview",
+    "autoscaling": "Scale",
     "batch": "CronJob Job",
     "certificates": "CertificateSigningRequest",
     "coordination": "Lease",
     "discovery": "EndpointSlice",
     "flowcontrol": "FlowSchema PriorityLevelConfiguration",
-    "networking": "Ingress IngressClass NetworkPolicy",
+    "networking": "IPAddress Ingress IngressClass NetworkPolicy",
     "node": "RuntimeClass",
-    "policy": "PodDisruptionBudget",
+    "policy": "Eviction PodDisruptionBudget",
     "rbac": "ClusterRole ClusterRoleBinding Role RoleBinding",
+    "resource": "DeviceClass ResourceClaim ResourceClaimTemplate ResourceSlice",
     "scheduling": "PriorityClass",
-    "storage": "StorageClass",
+    "storage": "CSIDriver StorageClass VolumeAttachment",
 }
-OTHER_ROOTS = ["api.autoscaling.v2.HorizontalPodAutoscaler", *EXTENSION_KINDS]
+OTHER_ROOTS = ["api.autoscaling.v2.HorizontalPodAutoscaler", *EXTENSION_KINDS,
+               META + "APIResourceList", META + "PartialObjectMetadataList"]
 GROUP_NAMES = {"rbac": "RBAC", "admissionregistration": "AdmissionRegistration",
                "apiextensions": "APIExtensions", "apiregistration": "APIRegistration",
                "flowcontrol": "FlowControl"}
@@ -33,7 +37,9 @@ GROUP_NAMES = {"rbac": "RBAC", "admissionregistration": "AdmissionRegistration",
 UNTYPED = ("AWS", "Azure", "Ceph", "Cinder", "FC", "Flex", "Flocker", "GCE", "GitRepo", "Gluster",
            "ISCSI", "Photon", "Portworx", "Quobyte", "RBD", "ScaleIO", "StorageOS", "Vsphere",
            "NodeConfig", "ExtraValue", "FieldsV1", "Quantity", "IntOrString", "RawExtension",
-           "Time", "MicroTime", "JSONSchemaProps")
+           "Time", "MicroTime", "JSONSchemaProps", "Verbs", "ShardInfo",
+           "Capacity", "Counter", "DeviceAttribute", "DeviceCapacity",
+           "DeviceCounter", "NetworkDevice", "NodeAllocatableResourceMapping", "OpaqueDevice")
 SCALARS = {"string": "String", "bytes": "String", "int32": "Int64", "int64": "Int64",
            "bool": "Bool"}
 KEYWORDS = {"default", "operator", "protocol", "continue"}

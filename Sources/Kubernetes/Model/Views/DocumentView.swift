@@ -31,6 +31,8 @@ extension DocumentView {
 extension String: FieldValue {
     public init(field: JSON) { self = field.stringValue ?? "" }
     public var fieldJSON: JSON { .string(self) }
+    /// Nil for the empty text that a view gives for a missing name or UID.
+    package var ifPresent: String? { isEmpty ? nil : self }
 }
 
 extension Int64: FieldValue {

@@ -40,6 +40,18 @@ public enum AuthorizationV1 {
             set { json.setValue("verb", newValue) }
         }
     }
+    public struct NonResourceRule: DocumentView {
+        public var json: JSON
+        public init(_ json: JSON) { self.json = json }
+        public var verbs: [String] {
+            get { json.list("verbs") }
+            set { json.setList("verbs", newValue) }
+        }
+        public var nonResourceURLs: [String] {
+            get { json.list("nonResourceURLs") }
+            set { json.setList("nonResourceURLs", newValue) }
+        }
+    }
     public struct ResourceAttributes: DocumentView {
         public var json: JSON
         public init(_ json: JSON) { self.json = json }
@@ -78,6 +90,50 @@ public enum AuthorizationV1 {
         public var labelSelector: AuthorizationV1.LabelSelectorAttributes {
             get { json.value("labelSelector") }
             set { json.setValue("labelSelector", newValue) }
+        }
+    }
+    public struct ResourceRule: DocumentView {
+        public var json: JSON
+        public init(_ json: JSON) { self.json = json }
+        public var verbs: [String] {
+            get { json.list("verbs") }
+            set { json.setList("verbs", newValue) }
+        }
+        public var apiGroups: [String] {
+            get { json.list("apiGroups") }
+            set { json.setList("apiGroups", newValue) }
+        }
+        public var resources: [String] {
+            get { json.list("resources") }
+            set { json.setList("resources", newValue) }
+        }
+        public var resourceNames: [String] {
+            get { json.list("resourceNames") }
+            set { json.setList("resourceNames", newValue) }
+        }
+    }
+    public struct SelfSubjectRulesReview: DocumentView {
+        public var json: JSON
+        public init(_ json: JSON) { self.json = json }
+        public var metadata: MetaV1.ObjectMeta {
+            get { json.value("metadata") }
+            set { json.setValue("metadata", newValue) }
+        }
+        public var spec: AuthorizationV1.SelfSubjectRulesReviewSpec {
+            get { json.value("spec") }
+            set { json.setValue("spec", newValue) }
+        }
+        public var status: AuthorizationV1.SubjectRulesReviewStatus {
+            get { json.value("status") }
+            set { json.setValue("status", newValue) }
+        }
+    }
+    public struct SelfSubjectRulesReviewSpec: DocumentView {
+        public var json: JSON
+        public init(_ json: JSON) { self.json = json }
+        public var namespace: String {
+            get { json.value("namespace") }
+            set { json.setValue("namespace", newValue) }
         }
     }
     public struct SubjectAccessReview: DocumentView {
@@ -138,6 +194,26 @@ public enum AuthorizationV1 {
         public var reason: String {
             get { json.value("reason") }
             set { json.setValue("reason", newValue) }
+        }
+        public var evaluationError: String {
+            get { json.value("evaluationError") }
+            set { json.setValue("evaluationError", newValue) }
+        }
+    }
+    public struct SubjectRulesReviewStatus: DocumentView {
+        public var json: JSON
+        public init(_ json: JSON) { self.json = json }
+        public var resourceRules: [AuthorizationV1.ResourceRule] {
+            get { json.list("resourceRules") }
+            set { json.setList("resourceRules", newValue) }
+        }
+        public var nonResourceRules: [AuthorizationV1.NonResourceRule] {
+            get { json.list("nonResourceRules") }
+            set { json.setList("nonResourceRules", newValue) }
+        }
+        public var incomplete: Bool {
+            get { json.value("incomplete") }
+            set { json.setRequired("incomplete", newValue) }
         }
         public var evaluationError: String {
             get { json.value("evaluationError") }

@@ -45,6 +45,18 @@ public enum CoreV1 {
             set { json.setRequired("devicePath", newValue) }
         }
     }
+    public struct Binding: DocumentView {
+        public var json: JSON
+        public init(_ json: JSON) { self.json = json }
+        public var metadata: MetaV1.ObjectMeta {
+            get { json.value("metadata") }
+            set { json.setValue("metadata", newValue) }
+        }
+        public var target: CoreV1.ObjectReference {
+            get { json.value("target") }
+            set { json.setValue("target", newValue) }
+        }
+    }
     public struct CSIPersistentVolumeSource: DocumentView {
         public var json: JSON
         public init(_ json: JSON) { self.json = json }
@@ -2751,6 +2763,18 @@ public enum CoreV1 {
         public var nodeAllocatableResourceClaimStatuses: [CoreV1.NodeAllocatableResourceClaimStatus] {
             get { json.list("nodeAllocatableResourceClaimStatuses") }
             set { json.setList("nodeAllocatableResourceClaimStatuses", newValue) }
+        }
+    }
+    public struct PodTemplate: DocumentView {
+        public var json: JSON
+        public init(_ json: JSON) { self.json = json }
+        public var metadata: MetaV1.ObjectMeta {
+            get { json.value("metadata") }
+            set { json.setValue("metadata", newValue) }
+        }
+        public var template: CoreV1.PodTemplateSpec {
+            get { json.value("template") }
+            set { json.setValue("template", newValue) }
         }
     }
     public struct PodTemplateSpec: DocumentView {

@@ -5,6 +5,62 @@ public import Basics
 public import Documents
 
 public enum MetaV1 {
+    public struct APIResource: DocumentView {
+        public var json: JSON
+        public init(_ json: JSON) { self.json = json }
+        public var name: String {
+            get { json.value("name") }
+            set { json.setRequired("name", newValue) }
+        }
+        public var singularName: String {
+            get { json.value("singularName") }
+            set { json.setRequired("singularName", newValue) }
+        }
+        public var namespaced: Bool {
+            get { json.value("namespaced") }
+            set { json.setRequired("namespaced", newValue) }
+        }
+        public var group: String {
+            get { json.value("group") }
+            set { json.setValue("group", newValue) }
+        }
+        public var version: String {
+            get { json.value("version") }
+            set { json.setValue("version", newValue) }
+        }
+        public var kind: String {
+            get { json.value("kind") }
+            set { json.setRequired("kind", newValue) }
+        }
+        public var verbs: JSON? {
+            get { json.optional("verbs") }
+            set { json.setOptional("verbs", newValue) }
+        }
+        public var shortNames: [String] {
+            get { json.list("shortNames") }
+            set { json.setList("shortNames", newValue) }
+        }
+        public var categories: [String] {
+            get { json.list("categories") }
+            set { json.setList("categories", newValue) }
+        }
+        public var storageVersionHash: String {
+            get { json.value("storageVersionHash") }
+            set { json.setValue("storageVersionHash", newValue) }
+        }
+    }
+    public struct APIResourceList: DocumentView {
+        public var json: JSON
+        public init(_ json: JSON) { self.json = json }
+        public var groupVersion: String {
+            get { json.value("groupVersion") }
+            set { json.setRequired("groupVersion", newValue) }
+        }
+        public var resources: [MetaV1.APIResource] {
+            get { json.list("resources") }
+            set { json.setList("resources", newValue) }
+        }
+    }
     public struct Condition: DocumentView {
         public var json: JSON
         public init(_ json: JSON) { self.json = json }
@@ -33,6 +89,34 @@ public enum MetaV1 {
             set { json.setRequired("message", newValue) }
         }
     }
+    public struct DeleteOptions: DocumentView {
+        public var json: JSON
+        public init(_ json: JSON) { self.json = json }
+        public var gracePeriodSeconds: Int64? {
+            get { json.optional("gracePeriodSeconds") }
+            set { json.setOptional("gracePeriodSeconds", newValue) }
+        }
+        public var preconditions: MetaV1.Preconditions {
+            get { json.value("preconditions") }
+            set { json.setValue("preconditions", newValue) }
+        }
+        public var orphanDependents: Bool? {
+            get { json.optional("orphanDependents") }
+            set { json.setOptional("orphanDependents", newValue) }
+        }
+        public var propagationPolicy: String? {
+            get { json.optional("propagationPolicy") }
+            set { json.setOptional("propagationPolicy", newValue) }
+        }
+        public var dryRun: [String] {
+            get { json.list("dryRun") }
+            set { json.setList("dryRun", newValue) }
+        }
+        public var ignoreStoreReadErrorWithClusterBreakingPotential: Bool? {
+            get { json.optional("ignoreStoreReadErrorWithClusterBreakingPotential") }
+            set { json.setOptional("ignoreStoreReadErrorWithClusterBreakingPotential", newValue) }
+        }
+    }
     public struct FieldSelectorRequirement: DocumentView {
         public var json: JSON
         public init(_ json: JSON) { self.json = json }
@@ -47,6 +131,38 @@ public enum MetaV1 {
         public var values: [String] {
             get { json.list("values") }
             set { json.setList("values", newValue) }
+        }
+    }
+    public struct GroupVersionKind: DocumentView {
+        public var json: JSON
+        public init(_ json: JSON) { self.json = json }
+        public var group: String {
+            get { json.value("group") }
+            set { json.setValue("group", newValue) }
+        }
+        public var version: String {
+            get { json.value("version") }
+            set { json.setValue("version", newValue) }
+        }
+        public var kind: String {
+            get { json.value("kind") }
+            set { json.setValue("kind", newValue) }
+        }
+    }
+    public struct GroupVersionResource: DocumentView {
+        public var json: JSON
+        public init(_ json: JSON) { self.json = json }
+        public var group: String {
+            get { json.value("group") }
+            set { json.setValue("group", newValue) }
+        }
+        public var version: String {
+            get { json.value("version") }
+            set { json.setValue("version", newValue) }
+        }
+        public var resource: String {
+            get { json.value("resource") }
+            set { json.setValue("resource", newValue) }
         }
     }
     public struct LabelSelector: DocumentView {
@@ -75,6 +191,30 @@ public enum MetaV1 {
         public var values: [String] {
             get { json.list("values") }
             set { json.setList("values", newValue) }
+        }
+    }
+    public struct ListMeta: DocumentView {
+        public var json: JSON
+        public init(_ json: JSON) { self.json = json }
+        public var selfLink: String {
+            get { json.value("selfLink") }
+            set { json.setValue("selfLink", newValue) }
+        }
+        public var resourceVersion: String {
+            get { json.value("resourceVersion") }
+            set { json.setValue("resourceVersion", newValue) }
+        }
+        public var `continue`: String {
+            get { json.value("continue") }
+            set { json.setValue("continue", newValue) }
+        }
+        public var remainingItemCount: Int64? {
+            get { json.optional("remainingItemCount") }
+            set { json.setOptional("remainingItemCount", newValue) }
+        }
+        public var shardInfo: JSON? {
+            get { json.optional("shardInfo") }
+            set { json.setOptional("shardInfo", newValue) }
         }
     }
     public struct ManagedFieldsEntry: DocumentView {
@@ -199,6 +339,110 @@ public enum MetaV1 {
         public var blockOwnerDeletion: Bool? {
             get { json.optional("blockOwnerDeletion") }
             set { json.setOptional("blockOwnerDeletion", newValue) }
+        }
+    }
+    public struct PartialObjectMetadata: DocumentView {
+        public var json: JSON
+        public init(_ json: JSON) { self.json = json }
+        public var metadata: MetaV1.ObjectMeta {
+            get { json.value("metadata") }
+            set { json.setValue("metadata", newValue) }
+        }
+    }
+    public struct PartialObjectMetadataList: DocumentView {
+        public var json: JSON
+        public init(_ json: JSON) { self.json = json }
+        public var metadata: MetaV1.ListMeta {
+            get { json.value("metadata") }
+            set { json.setValue("metadata", newValue) }
+        }
+        public var items: [MetaV1.PartialObjectMetadata] {
+            get { json.list("items") }
+            set { json.setList("items", newValue) }
+        }
+    }
+    public struct Preconditions: DocumentView {
+        public var json: JSON
+        public init(_ json: JSON) { self.json = json }
+        public var uid: String? {
+            get { json.optional("uid") }
+            set { json.setOptional("uid", newValue) }
+        }
+        public var resourceVersion: String? {
+            get { json.optional("resourceVersion") }
+            set { json.setOptional("resourceVersion", newValue) }
+        }
+    }
+    public struct Status: DocumentView {
+        public var json: JSON
+        public init(_ json: JSON) { self.json = json }
+        public var metadata: MetaV1.ListMeta {
+            get { json.value("metadata") }
+            set { json.setValue("metadata", newValue) }
+        }
+        public var status: String {
+            get { json.value("status") }
+            set { json.setValue("status", newValue) }
+        }
+        public var message: String {
+            get { json.value("message") }
+            set { json.setValue("message", newValue) }
+        }
+        public var reason: String {
+            get { json.value("reason") }
+            set { json.setValue("reason", newValue) }
+        }
+        public var details: MetaV1.StatusDetails {
+            get { json.value("details") }
+            set { json.setValue("details", newValue) }
+        }
+        public var code: Int64 {
+            get { json.value("code") }
+            set { json.setValue("code", newValue) }
+        }
+    }
+    public struct StatusCause: DocumentView {
+        public var json: JSON
+        public init(_ json: JSON) { self.json = json }
+        public var reason: String {
+            get { json.value("reason") }
+            set { json.setValue("reason", newValue) }
+        }
+        public var message: String {
+            get { json.value("message") }
+            set { json.setValue("message", newValue) }
+        }
+        public var field: String {
+            get { json.value("field") }
+            set { json.setValue("field", newValue) }
+        }
+    }
+    public struct StatusDetails: DocumentView {
+        public var json: JSON
+        public init(_ json: JSON) { self.json = json }
+        public var name: String {
+            get { json.value("name") }
+            set { json.setValue("name", newValue) }
+        }
+        public var group: String {
+            get { json.value("group") }
+            set { json.setValue("group", newValue) }
+        }
+        public var kind: String {
+            get { json.value("kind") }
+            set { json.setValue("kind", newValue) }
+        }
+        public var uid: String {
+            get { json.value("uid") }
+            set { json.setValue("uid", newValue) }
+        }
+        public var causes: [MetaV1.StatusCause] {
+            get { json.list("causes") }
+            set { json.setList("causes", newValue) }
+        }
+        public var retryAfterSeconds: Int64 {
+            get { json.value("retryAfterSeconds") }
+            set { json.setValue("retryAfterSeconds", newValue) }
         }
     }
 }

@@ -28,6 +28,26 @@ public enum NetworkingV1 {
             set { json.setList("paths", newValue) }
         }
     }
+    public struct IPAddress: DocumentView {
+        public var json: JSON
+        public init(_ json: JSON) { self.json = json }
+        public var metadata: MetaV1.ObjectMeta {
+            get { json.value("metadata") }
+            set { json.setValue("metadata", newValue) }
+        }
+        public var spec: NetworkingV1.IPAddressSpec {
+            get { json.value("spec") }
+            set { json.setValue("spec", newValue) }
+        }
+    }
+    public struct IPAddressSpec: DocumentView {
+        public var json: JSON
+        public init(_ json: JSON) { self.json = json }
+        public var parentRef: NetworkingV1.ParentReference {
+            get { json.value("parentRef") }
+            set { json.setValue("parentRef", newValue) }
+        }
+    }
     public struct IPBlock: DocumentView {
         public var json: JSON
         public init(_ json: JSON) { self.json = json }
@@ -314,6 +334,26 @@ public enum NetworkingV1 {
         public var policyTypes: [String] {
             get { json.list("policyTypes") }
             set { json.setList("policyTypes", newValue) }
+        }
+    }
+    public struct ParentReference: DocumentView {
+        public var json: JSON
+        public init(_ json: JSON) { self.json = json }
+        public var group: String {
+            get { json.value("group") }
+            set { json.setValue("group", newValue) }
+        }
+        public var resource: String {
+            get { json.value("resource") }
+            set { json.setValue("resource", newValue) }
+        }
+        public var namespace: String {
+            get { json.value("namespace") }
+            set { json.setValue("namespace", newValue) }
+        }
+        public var name: String {
+            get { json.value("name") }
+            set { json.setValue("name", newValue) }
         }
     }
     public struct ServiceBackendPort: DocumentView {

@@ -4,6 +4,18 @@
 public import Documents
 
 public enum PolicyV1 {
+    public struct Eviction: DocumentView {
+        public var json: JSON
+        public init(_ json: JSON) { self.json = json }
+        public var metadata: MetaV1.ObjectMeta {
+            get { json.value("metadata") }
+            set { json.setValue("metadata", newValue) }
+        }
+        public var deleteOptions: MetaV1.DeleteOptions {
+            get { json.value("deleteOptions") }
+            set { json.setValue("deleteOptions", newValue) }
+        }
+    }
     public struct PodDisruptionBudget: DocumentView {
         public var json: JSON
         public init(_ json: JSON) { self.json = json }
