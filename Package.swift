@@ -410,7 +410,7 @@ let unitTests: [Target] = [
     tests("FieldManagement", "FieldManagement Kinds"),
     tests("FuzzTargets", "FuzzTargets NetworkFuzzTargets ObjectFuzzTargets"),
     tests("HTTP", "HTTP PKI TestSupport Logging NIOCore NIOPosix"),
-    tests("Health", "Health"),
+    tests("Health", "Health TestSupport"),
     tests("History", "History"),
     tests("HostState", "HostState TestSupport Logging"),
     tests("Host", "Host"),

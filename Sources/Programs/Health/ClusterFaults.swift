@@ -118,17 +118,23 @@ package struct ClusterFaults: Sendable {
 }
 
 extension Store {
-    /// A `ClusterFaults.Lister` that holds one page at a time. It skips values that are no objects.
+    /// A `ClusterFaults.Lister` that holds one page at a time. Returns the keys of the values
+    /// that are no objects, which the caller has to report.
     package func visit(_ kind: ResourceKind, in namespace: String?, _ body: (Object) -> Void)
-        async throws
+        async throws -> [Bytes]
     {
+        var unreadable: [Bytes] = []
         var range = kind.prefix(namespace: namespace)
         while true {
             let page = try await self.range(RangeRequest(range, limit: 500))
             for stored in page.keyValues {
-                if let object = try? Object.decode(stored, as: kind) { body(object) }
+                if let object = try? Object.decode(stored, as: kind) {
+                    body(object)
+                } else {
+                    unreadable.append(stored.key)
+                }
             }
-            guard page.more, let last = page.keyValues.last else { return }
+            guard page.more, let last = page.keyValues.last else { return unreadable }
             range.start = last.key + [0]
         }
     }

@@ -139,13 +139,16 @@ package final class HealthExaminer: Sendable {
             }
             guard report.failure == nil, let directory else { return (report, 0) }
             report.alarms = try await store.status().alarms
+            var unreadable: [ResourceKind: Set<Bytes>] = [:]
             let faults = try await ClusterFaults(on: directory, now: .now()) { kind, space, body in
-                try await store.visit(kind, in: space) {
+                let keys = try await store.visit(kind, in: space) {
                     objects += 1
                     body($0)
                 }
+                unreadable[kind, default: []].formUnion(keys)
             }
             report.add(faults)
+            report.add(unreadable: unreadable)
         } catch {
             report.failure = (error as? StoreError)?.message ?? "\(error)"
         }

@@ -1,5 +1,6 @@
-import Basics
+package import Basics
 import Host
+package import Objects
 import Raft
 package import ReplicaCore
 
@@ -23,6 +24,8 @@ package struct HealthReport: Codable, Sendable {
     package var alarms: [String] = []
     /// By `ClusterFaults.Area`.
     package var areas: [String: Area] = [:]
+    /// Says which stored objects `areas` leaves out, because they cannot be decoded.
+    package var unreadable: String?
     /// Why the report is incomplete.
     package var failure: String?
 
@@ -57,6 +60,16 @@ package struct HealthReport: Codable, Sendable {
             areas[area.rawValue] = Area(
                 count: count, problems: problems, summary: faults.summary(area))
         }
+    }
+
+    /// Takes only the number of keys of each kind, because a host may not read their names.
+    package mutating func add(unreadable keys: [ResourceKind: Set<Bytes>]) {
+        let counts = keys.filter { !$0.value.isEmpty }.sorted { $0.key.kind < $1.key.kind }
+            .map { counted($0.value.count, $0.key.kind) }
+        guard !counts.isEmpty else { return }
+        unreadable =
+            "the checks leave out \(counts.joined(separator: ", ")) that cannot be decoded"
+            + "; run `martlet status` on a server"
     }
 
     func write(to text: inout MetricsText) {

@@ -42,8 +42,9 @@ struct ServerReports {
     func clusterChecks(ownPods: ClusterHealth.Check?) -> [ClusterHealth.Check] {
         let members = report?.members ?? []
         let learners = members.filter { !$0.isVoter }.map { "\($0.name) does not vote yet" }
+        let faults = (report?.alarms ?? []) + [report?.unreadable].compactMap { $0 }
         let store = ClusterHealth.Check(
-            "store", failedMembers.map(\.line) + learners + (report?.alarms ?? []),
+            "store", failedMembers.map(\.line) + learners + faults,
             else: members.isEmpty ? nil : counted(members.count, "member"))
         let areas = ClusterFaults.Area.allCases.map { area -> ClusterHealth.Check? in
             let told = report?.areas[area.rawValue]

@@ -1,0 +1,31 @@
+import Basics
+import Documents
+import Health
+import Kinds
+import Objects
+import Store
+import TestSupport
+import Testing
+
+struct UnreadableTests {
+    @Test func aReportCountsWhatCannotBeDecoded() async throws {
+        let store = try KeyspaceStore()
+        defer { store.close() }
+        let good = Object(kind: .node, json: ["metadata": ["name": "b"]])
+        let bad = ResourceKind.node.key(namespace: "", name: "a")
+        _ = try await store.commit(
+            CommitRequest(mutations: [
+                .put(key: bad, value: [1, 2, 3], lease: 0),
+                .put(key: good.key, value: good.encodeStored(), lease: 0),
+            ]))
+        var names: [String] = []
+        let skipped = try await store.visit(.node, in: nil) { names.append($0.name) }
+        #expect(names == ["b"])
+        #expect(skipped == [bad])
+        var report = HealthReport()
+        report.add(unreadable: [.pod: []])
+        #expect(report.unreadable == nil)
+        report.add(unreadable: [.pod: [], .node: Set(skipped)])
+        #expect(report.unreadable?.contains("leave out 1 Node that cannot be decoded") == true)
+    }
+}
