@@ -88,6 +88,17 @@ class Access(PodTools, unittest.TestCase):
                     ("GET", f"{root}/{plural}?watch=1&timeoutSeconds=1")]
         return roots, routes
 
+    def test_an_empty_account_uid_does_not_delete_a_token_secret(self):
+        self.admin.create(f"{CORE}/secrets", token_secret("blank", "default"))
+        filled_token(self.admin, "blank")
+        path = f"{CORE}/secrets/blank"
+        secret = self.admin.ask("GET", path)[1]
+        secret["metadata"]["annotations"]["kubernetes.io/service-account.uid"] = ""
+        del secret["data"]["ca.crt"]
+        self.assertEqual(self.admin.ask("PUT", path, secret)[0], 200)
+        wait_for("the CA to return",
+                 lambda: "ca.crt" in self.admin.ask("GET", path)[1].get("data", {}))
+
     def test_every_route_refuses_anonymous_and_unprivileged_users(self):
         roots, routes = self.routes()
         self.assertGreater(len(routes), 500)

@@ -145,6 +145,20 @@ class AggregatedControllers(unittest.TestCase):
             "ownerReferences", self.api.ask("GET", self.maps + "/orphan")[1]["metadata"])
         self.assertEqual(self.api.get(self.maps + "/new"), 200)
 
+    def test_a_missing_name_or_uid_does_not_show_that_an_owner_is_gone(self):
+        keeper = self.config_map("keeper")
+        with self.server.lock:
+            blank = self.server.add(self.namespace, "blank")
+            self.widget("blank")["uid"] = ""
+        owners = {"no-uid": {**keeper, "uid": ""}, "no-name": {**keeper, "name": ""},
+                  "of-blank": blank}
+        for name, owner in owners.items():
+            self.server.add(self.namespace, name, owner)
+        # This owner goes only after a scan and its writes.
+        self.server.add(self.namespace, "witness", self.config_map("going"))
+        self.delete_map("going", "Foreground")
+        self.assertEqual([name for name in owners if self.widget(name) is None], [])
+
     def test_a_namespace_is_emptied_before_it_goes(self):
         self.server.add("default", "bystander")
         for number in range(7):

@@ -261,7 +261,7 @@ extension Scheduler {
     private mutating func park(_ pod: Object, awaitsRoom: Bool, _ round: Round) {
         let reference = ObjectReference(pod)
         var triggers: [PendingPods.Trigger] = awaitsRoom ? [.room] : []
-        if pod.spec["resourceClaims"] != nil || DeviceClaims.extendedClaim(of: pod) != nil
+        if pod.claimsDevices
             || pending.entries[reference].map({ usesDeviceClasses($0.needs) }) == true
         {
             triggers.append(.devices)

@@ -6,6 +6,7 @@ import Objects
 import Recovery
 package import Settings
 import Store
+import Views
 
 /// What a data directory holds that no new cluster would bring back. Blocking.
 package enum ResetLosses {
@@ -46,10 +47,11 @@ package enum ResetLosses {
             _ = try? KeyspaceInspector(directory: folder).values(
                 ResourceKind.persistentVolume.prefix(), revision: 0
             ) { found in
-                guard let json = try? StoredValue(found.value).decode(),
-                    let name = json.path("metadata", "name")?.stringValue,
-                    let namespace = json.path("spec", "claimRef", "namespace")?.stringValue,
-                    let claim = json.path("spec", "claimRef", "name")?.stringValue
+                guard let json = try? StoredValue(found.value).decode() else { return }
+                let volume = CoreV1.PersistentVolume(json)
+                guard let name = volume.metadata.name.ifPresent,
+                    let namespace = volume.spec.claimRef.namespace.ifPresent,
+                    let claim = volume.spec.claimRef.name.ifPresent
                 else { return }
                 claims[name] = "the claim \(namespace)/\(claim)"
             }

@@ -7,6 +7,7 @@ import Joining
 import Objects
 package import Settings
 import Supervisor
+import Views
 
 /// Keeps the cluster in step with a folder: applies its objects, and deletes those that leave it.
 ///
@@ -156,6 +157,7 @@ package struct ManifestFolder: Sendable {
     }
 
     private static func marked(_ object: JSON) -> JSON {
+        // Untyped: a view would drop the values of a wrong type, which the server has to refuse.
         var annotations: JSON = .object(
             object.path("metadata", "annotations")?.objectValue ?? JSONObject())
         annotations[label] = "applied"
@@ -166,12 +168,14 @@ package struct ManifestFolder: Sendable {
 
     /// Leaves an object that somebody else has since made under the same name.
     private func prune(_ target: ManifestTarget, _ api: AdminClient) async throws {
-        guard let metadata = try await api.call("GET", target.path)?["metadata"],
-            let uid = metadata["uid"],
-            metadata.path("annotations", Self.label) != nil
-        else { return }
-        let options: JSON = ["preconditions": ["uid": uid], "propagationPolicy": "Background"]
-        _ = try await api.call("DELETE", target.path, body: options)
+        let metadata = AnyKind(try await api.call("GET", target.path) ?? .null).metadata
+        guard let uid = metadata.uid.ifPresent, metadata.annotations[Self.label] != nil else {
+            return
+        }
+        var options = MetaV1.DeleteOptions()
+        options.preconditions.uid = uid
+        options.propagationPolicy = "Background"
+        _ = try await api.call("DELETE", target.path, body: options.json)
         say("manifests: deleted \(target.id)")
     }
 }

@@ -3,6 +3,7 @@ import Host
 import Joining
 import Settings
 import Supervisor
+import Views
 
 /// The ConfigMaps in kube-system in which servers list what they have applied.
 struct ManifestInventories {
@@ -22,21 +23,22 @@ struct ManifestInventories {
     init(server: String, _ api: AdminClient) async throws {
         let list: JSON? = try await api.call(
             "GET", "\(Self.collection)?labelSelector=\(Self.label)")
+        // Untyped: a view does not tell an empty list from none.
         guard let items: [JSON] = list?["items"]?.arrayValue else {
             throw CommandError("cannot list the ConfigMaps with the label \(Self.label)")
         }
+
         let name: String = "\(Self.manager)-\(server)"
         var found: [String: [ManifestTarget]] = [:]
         var mine: (listed: [ManifestTarget], leaving: Set<String>) = ([], [])
-        for item in items {
-            guard item.path("data", "format") == "1" else {
+        for item in items.map({ CoreV1.ConfigMap($0) }) {
+            guard item.data["format"] == "1", let owner = item.metadata.name.ifPresent else {
                 throw CommandError("a ConfigMap with the label \(Self.label) has an unknown format")
             }
             func targets(_ key: String) -> [ManifestTarget] {
-                (item.path("data", key)?.stringValue ?? "").split(separator: "\n")
+                (item.data[key] ?? "").split(separator: "\n")
                     .map { ManifestTarget(path: String($0)) }
             }
-            let owner: String = item.path("metadata", "name")?.stringValue ?? ""
             let leaving = Set(targets("leaving").map(\.id))
             if owner == name {
                 mine = (targets("objects"), leaving)

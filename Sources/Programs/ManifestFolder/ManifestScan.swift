@@ -78,6 +78,7 @@ package struct ManifestScan: Sendable, Equatable {
             do {
                 let found: [JSON] = try Manifests.parse(bytes)
                 objects += found.map { (file, $0) }
+                // Untyped: a view does not tell an empty list from none.
                 if found.isEmpty, (try? YAML.parse(UserFile.utf8(bytes)))?["items"] != [] {
                     problems.append("\(file) holds no objects; remove it to delete those it had")
                 }

@@ -2,6 +2,7 @@ import Basics
 import Documents
 import Host
 import Supervisor
+import Views
 
 /// The URL path of the object that a manifest describes.
 struct ManifestTarget: Sendable, Hashable {
@@ -11,25 +12,24 @@ struct ManifestTarget: Sendable, Hashable {
 
     /// - Parameter resources: the discovery document at the object's `root`; nil if there is none.
     init(_ object: JSON, _ resources: JSON?) throws {
-        let kind: String = object["kind"]?.stringValue ?? ""
-        let served: JSON? = resources?["resources"]?.elements.first {
-            $0["kind"]?.stringValue == kind && $0["name"]?.stringValue?.contains("/") == false
+        let manifest = AnyKind(object)
+        let served = MetaV1.APIResourceList(resources ?? .null).resources.first {
+            $0.kind == manifest.kind.ifPresent && $0.name.ifPresent?.contains("/") == false
         }
-        guard let served, let plural = served["name"]?.stringValue else {
+        guard let served else {
             throw CommandError(
-                "the kind \"\(kind)\" is not served in \(object["apiVersion"]?.stringValue ?? "")")
+                "the kind \"\(manifest.kind)\" is not served in \(manifest.apiVersion)")
         }
-        var parts: [String] = [plural, object.path("metadata", "name")?.stringValue ?? ""]
-        if served["namespaced"] == true {
-            let given: String = object.path("metadata", "namespace")?.stringValue ?? ""
-            parts = ["namespaces", given.isEmpty ? "default" : given] + parts
+        var parts: [String] = [served.name, manifest.metadata.name]
+        if served.namespaced {
+            parts = ["namespaces", manifest.metadata.namespace.ifPresent ?? "default"] + parts
         }
         path = try Self.root(of: object) + Self.joined(parts, "metadata.name or namespace")
     }
 
     /// `/api/v1` or `/apis/GROUP/VERSION`.
     static func root(of object: JSON) throws -> String {
-        let parts: [String] = (object["apiVersion"]?.stringValue ?? "")
+        let parts: [String] = AnyKind(object).apiVersion
             .split(separator: "/", maxSplits: 1, omittingEmptySubsequences: false).map(String.init)
         return (parts.count == 1 ? "/api" : "/apis") + (try joined(parts, "apiVersion"))
     }

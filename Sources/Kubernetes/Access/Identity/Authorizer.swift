@@ -35,8 +35,8 @@ public struct AccessRequest: Sendable, Hashable {
 
     /// Takes over what a request's field selector says about a node.
     public mutating func select(_ fields: FieldSelector) {
-        selectedNode =
-            fields.requirements.first { $0.field == "spec.nodeName" && $0.isEqual }?.value ?? ""
+        let term = fields.requirements.first { $0.field == "spec.nodeName" && $0.isEqual }
+        if let term { selectedNode = term.value }
     }
 
     /// `pods` or `pods/log`.

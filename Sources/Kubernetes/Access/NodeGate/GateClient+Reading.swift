@@ -145,7 +145,7 @@ extension GateClient {
                 else { continue }
                 // Anybody can name a volume in a claim; the volume must name the claim too.
                 let spec: CoreV1.PersistentVolumeSpec = CoreV1.PersistentVolume(volume).spec
-                guard spec.claimRef.uid == claim.uid else { continue }
+                guard claim.hasUID(spec.claimRef.uid) else { continue }
                 let needed: [CoreV1.SecretReference] = [
                     spec.csi.nodeStageSecretRef, spec.csi.nodePublishSecretRef,
                     spec.csi.nodeExpandSecretRef,

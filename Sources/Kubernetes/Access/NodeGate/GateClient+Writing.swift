@@ -65,7 +65,7 @@ extension GateClient {
         } else if old.kind == .lease {
             return .delete(old, .remove)
         } else if old.kind == .resourceSlice {
-            guard old.spec["nodeName"]?.stringValue == host else { return nil }
+            guard ResourceV1.ResourceSlice(old).spec.nodeName == host else { return nil }
         } else {
             let volume = CoreV1.PersistentVolume(old)
             guard old.annotation("pv.kubernetes.io/provisioned-by") == "martlet.io/local-path",

@@ -6,6 +6,7 @@ import ObjectCache
 import Objects
 import Pipeline
 import Store
+import Views
 
 /// One commit on its way through the gate: authorized, admitted, and guarded by what was read.
 struct GatedCommit: Sendable {
@@ -184,7 +185,7 @@ struct GatedCommit: Sendable {
                 old, of: client.host, nodeUID: String(decoding: value, as: UTF8.self), now: now)
             return old.map { .replace($0, with: lease.json) } ?? .create(lease)
         }
-        guard let old, old.spec["nodeName"]?.stringValue == client.host else { return nil }
+        guard let old, CoreV1.Pod(old).spec.nodeName == client.host else { return nil }
         guard let status = try? JSON.parse(value) else {
             throw .badRequest("the status is not JSON")
         }
@@ -209,12 +210,15 @@ struct GatedCommit: Sendable {
         }
         var json: JSON = isStatusOnly ? old.json : checked
         // The status keeps its spelling: clients write again while theirs differs from it.
-        json["status"] = sent["status"]
+        json["status"] = AnyKind(sent).status
+        guard kind == .pod else { return .replace(old, with: json) }
         // These are not the agent's to write, and it need not know or repeat them.
-        for key in ["qosClass", "resourceClaimStatuses", "extendedResourceClaimStatus"]
-        where kind == .pod && json["status"]?[key] != old.status[key] {
-            json.set(old.status[key], at: "status", key)
-        }
+        let stored = CoreV1.Pod(old).status
+        var status = CoreV1.Pod(json).status
+        status.qosClass = stored.qosClass
+        status.resourceClaimStatuses = stored.resourceClaimStatuses
+        status.extendedResourceClaimStatus = stored.extendedResourceClaimStatus
+        if status.exists { json["status"] = status.json }
         return .replace(old, with: json)
     }
 

@@ -5,6 +5,7 @@ import ObjectCache
 import Objects
 public import Pipeline
 public import Store
+import Views
 
 /// The store as an agent or a network process may use it. See docs/reference/node-gate.md.
 ///
@@ -85,7 +86,7 @@ public final class GatedStore: Store {
             return Self.answer(request, with: response.keyValues, at: response.revision)
         case .ofNode(let kind):
             return try await filter(whole, for: request) {
-                (try? Object.decode($0, as: kind))?.spec["nodeName"]?.stringValue == client.host
+                (try? Object.decode($0, as: kind))?.boundNode == client.host
             }
         case .boundPods where whole == RangeRequest(ResourceKind.pod.prefix()):
             let list: CachedList = try await cache.list(boundPods, .current)

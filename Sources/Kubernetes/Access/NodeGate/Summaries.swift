@@ -79,14 +79,18 @@ final class Summaries: Sendable {
     }
 
     private static func summary(ofNode node: Object) -> JSON {
-        var json: JSON = node.json
-        json.set(nil, at: "metadata", "managedFields")
-        json["status"] = node.status["addresses"].map { ["addresses": $0] } ?? [:]
-        if let ready = node.status["conditions"]?.elements.first(where: { $0["type"] == "Ready" }) {
-            let condition: JSON = ["type": "Ready", "status": ready["status"] ?? "Unknown"]
-            json.set([condition], at: "status", "conditions")
+        let whole = CoreV1.Node(node).status
+        var summary = CoreV1.Node(node)
+        summary.metadata.managedFields = []
+        summary.status = CoreV1.NodeStatus()
+        summary.status.addresses = whole.addresses
+        if let ready = whole.conditions.first(where: { $0.type == "Ready" }) {
+            var condition = CoreV1.NodeCondition()
+            condition.type = ready.type
+            condition.status = ready.status.ifPresent ?? "Unknown"
+            summary.status.conditions = [condition]
         }
-        return json
+        return summary.json
     }
 }
 

@@ -118,7 +118,7 @@ public struct AccessControl: Sendable {
                 verb: given.verb, group: given.group, resource: given.resource,
                 subresource: given.subresource, namespace: given.namespace, name: given.name)
             request.version = given.version
-            request.select(Self.selector(given.json["fieldSelector"] ?? .null))
+            request.select(Self.selector(given.fieldSelector))
         }
         let decision: AccessDecision = try await authorizer.decide(user, request)
         var status: JSON = ["allowed": .bool(decision.verdict == .allow)]
@@ -129,22 +129,22 @@ public struct AccessControl: Sendable {
     }
 
     /// The equalities in a review's `fieldSelector`. Leaving others out only widens the question.
-    private static func selector(_ json: JSON) -> FieldSelector {
-        if let text = json["rawSelector"]?.stringValue, !text.isEmpty {
+    private static func selector(_ given: AuthorizationV1.FieldSelectorAttributes) -> FieldSelector
+    {
+        if let text = given.rawSelector.ifPresent {
             return (try? FieldSelector(parsing: text)) ?? FieldSelector()
         }
         var selector = FieldSelector()
-        for term in json["requirements"]?.elements ?? [] where term["operator"] == "In" {
-            guard let values = term["values"]?.elements, values.count == 1,
-                let field = term["key"]?.stringValue, let value = values[0].stringValue
-            else { continue }
-            selector.requirements.append(.init(field: field, isEqual: true, value: value))
+        for term in given.requirements where term.operator == "In" && term.values.count == 1 {
+            selector.requirements.append(
+                .init(field: term.key, isEqual: true, value: term.values[0]))
         }
         return selector
     }
 
     private func rulesStatus(_ json: JSON, _ user: UserInfo) async throws(APIError) -> JSON {
-        guard let namespace = json.path("spec", "namespace")?.stringValue, !namespace.isEmpty else {
+        let spec = AuthorizationV1.SelfSubjectRulesReview(json).spec
+        guard let namespace = spec.namespace.ifPresent else {
             throw .badRequest("spec.namespace is required")
         }
         let policy: RBACPolicy = try await authorizer.policy(.current)

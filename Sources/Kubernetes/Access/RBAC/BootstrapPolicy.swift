@@ -58,18 +58,25 @@ public enum BootstrapPolicy {
 
     private static func restored(_ stored: Object, to wanted: Object) -> JSON {
         guard stored.annotation(autoUpdate) != "false",
-            stored.json["roleRef"] == wanted.json["roleRef"]
+            RBACV1.RoleBinding(stored).roleRef.json == RBACV1.RoleBinding(wanted).roleRef.json
         else { return stored.json }
-        var object: Object = stored
-        for key in ["rules", "subjects"] {
-            let present: [JSON] = stored.json[key]?.elements ?? []
-            let missing: [JSON] = (wanted.json[key]?.elements ?? []).filter {
-                !present.contains($0)
-            }
-            if !missing.isEmpty { object.json[key] = .array(present + missing) }
+        func missing<Item: DocumentView>(_ all: [Item], from present: [Item]) -> [Item] {
+            all.filter { item in !present.contains { $0.json == item.json } }
         }
-        object.json["aggregationRule"] =
-            stored.json["aggregationRule"] ?? wanted.json["aggregationRule"]
+        var object: Object = stored
+        if stored.kind == .role || stored.kind == .clusterRole {
+            var role = RBACV1.ClusterRole(stored)
+            let standard = RBACV1.ClusterRole(wanted)
+            for rule in missing(standard.rules, from: role.rules) { role.rules.append(rule) }
+            if !role.aggregationRule.exists { role.aggregationRule = standard.aggregationRule }
+            object.json = role.json
+        } else {
+            var binding = RBACV1.RoleBinding(stored)
+            for subject in missing(RBACV1.RoleBinding(wanted).subjects, from: binding.subjects) {
+                binding.subjects.append(subject)
+            }
+            object.json = binding.json
+        }
         for (key, value) in wanted.labels where stored.label(key) == nil {
             object.setLabel(key, value)
         }

@@ -17,10 +17,13 @@ struct CertificateAdmission: MutatingAdmission, ValidatingAdmission {
 
     func mutate(_ request: inout AdmissionRequest, _ session: AdmissionSession) {
         guard request.operation == .create else { return }
-        let user: JSON = request.user.json
-        for key in ["username", "uid", "groups", "extra"] {
-            request.object.set(user[key], at: "spec", key)
-        }
+        let user = AuthenticationV1.UserInfo(request.user.json)
+        var stamped = CertificatesV1.CertificateSigningRequest(request.object)
+        stamped.spec.username = user.username
+        stamped.spec.uid = user.uid
+        stamped.spec.groups = user.groups
+        stamped.spec.extra = user.extra
+        request.object = stamped.json
     }
 
     func validate(_ request: AdmissionRequest, _ session: AdmissionSession) async throws(APIError) {

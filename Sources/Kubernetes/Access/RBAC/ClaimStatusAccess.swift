@@ -3,6 +3,7 @@ import Identity
 import Kinds
 import Objects
 import Pipeline
+import Views
 
 /// Each part of a ResourceClaim's status needs its own permission, so that a driver can neither
 /// allocate devices nor speak for another driver.
@@ -14,26 +15,24 @@ struct ClaimStatusAccess: ValidatingAdmission {
     }
 
     func validate(_ request: AdmissionRequest, _ session: AdmissionSession) async throws(APIError) {
-        let (old, new): (JSON, JSON) = (
-            request.old?.status ?? .null, request.object["status"] ?? .null
-        )
+        let old = ResourceV1.ResourceClaim(request.old?.json ?? .null).status
+        let new = ResourceV1.ResourceClaim(request.object).status
         let verb: String = request.options.authorized?.verb ?? "update"
         var access = AccessRequest(
             verb: verb, group: request.kind.group, resource: request.kind.plural,
             subresource: "binding")
-        if old["allocation"] != new["allocation"]
-            || old["reservedFor"]?.elements ?? [] != new["reservedFor"]?.elements ?? []
+        if old.allocation.json != new.allocation.json
+            || old.reservedFor.map(\.json) != new.reservedFor.map(\.json)
         {
             try await require(access, verbs: [verb], for: "status.allocation", request)
         }
-        guard let allocation: JSON = new["allocation"] else { return }
+        guard let allocation = new.allocation.ifPresent else { return }
         let scopes: [String] =
             Self.isOnNode(of: allocation, request.user)
             ? ["associated-node", "arbitrary-node"] : ["arbitrary-node"]
-        let changed: Set<JSON> = Set(old["devices"]?.elements ?? [])
-            .symmetricDifference(new["devices"]?.elements ?? [])
+        let changed = Set(old.devices.map(\.json)).symmetricDifference(new.devices.map(\.json))
         (access.subresource, access.namespace) = ("driver", request.namespace)
-        for driver in Set(changed.map { $0["driver"]?.stringValue ?? "" }).sorted() {
+        for driver in Set(changed.map { ResourceV1.AllocatedDeviceStatus($0).driver }).sorted() {
             access.name = driver
             try await require(
                 access, verbs: scopes.map { "\($0):\(verb)" }, for: "status.devices", request)
@@ -54,11 +53,18 @@ struct ClaimStatusAccess: ValidatingAdmission {
     }
 
     /// Whether the user is a pod on the only node that can use the allocation.
-    private static func isOnNode(of allocation: JSON, _ user: UserInfo) -> Bool {
+    private static func isOnNode(of allocation: ResourceV1.AllocationResult, _ user: UserInfo)
+        -> Bool
+    {
         guard user.serviceAccount != nil,
             let nodes = user.extra["authentication.kubernetes.io/node-name"], nodes.count == 1
         else { return false }
-        let name: JSON = ["key": "metadata.name", "operator": "In", "values": [.string(nodes[0])]]
-        return allocation.path("nodeSelector", "nodeSelectorTerms") == [["matchFields": [name]]]
+        var name = CoreV1.NodeSelectorRequirement()
+        name.key = "metadata.name"
+        name.operator = "In"
+        name.values = nodes
+        var term = CoreV1.NodeSelectorTerm()
+        term.matchFields = [name]
+        return allocation.nodeSelector.nodeSelectorTerms.map(\.json) == [term.json]
     }
 }

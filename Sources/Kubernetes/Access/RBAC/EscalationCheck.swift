@@ -84,10 +84,10 @@ struct EscalationCheck: ValidatingAdmission {
 
     /// Without the fields that a garbage collector changes. Labels count: they drive aggregation.
     private static func substance(_ json: JSON) -> JSON {
-        var json: JSON = json
-        for key in ["finalizers", "ownerReferences", "managedFields"] {
-            json.set(nil, at: "metadata", key)
-        }
-        return json
+        var object = MetaV1.PartialObjectMetadata(json)
+        object.metadata.finalizers = []
+        object.metadata.ownerReferences = []
+        object.metadata.managedFields = []
+        return object.json
     }
 }

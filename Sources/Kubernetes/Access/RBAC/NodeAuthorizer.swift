@@ -77,7 +77,7 @@ struct NodeAuthorizer {
         let bound: [ResourceKind] = [.pod, .volumeAttachment, .resourceSlice]
         if let kind = bound.first(where: { $0.plural == request.resource }) {
             let found = try await cache.object(kind, namespace: namespace, name: name, freshness)
-            return found?.object?.spec["nodeName"]?.stringValue == node
+            return found?.object?.boundNode == node
         }
         if request.resource == "persistentvolumes" {
             return try await volumes(freshness).contains { $0.name == name }
@@ -89,11 +89,9 @@ struct NodeAuthorizer {
         }
         guard request.resource == "secrets" else { return false }
         return try await volumes(freshness).contains { volume in
-            ["nodeStageSecretRef", "nodePublishSecretRef", "nodeExpandSecretRef"].contains {
-                let secret: JSON? = volume.spec["csi"]?[$0]
-                return secret?["name"]?.stringValue == name
-                    && secret?["namespace"]?.stringValue == namespace
-            }
+            let csi = CoreV1.PersistentVolume(volume).spec.csi
+            return [csi.nodeStageSecretRef, csi.nodePublishSecretRef, csi.nodeExpandSecretRef]
+                .contains { $0.name == name && $0.namespace == namespace }
         }
     }
 
@@ -114,10 +112,11 @@ struct NodeAuthorizer {
             for name in PodReferences.names(of: "persistentvolumeclaims", in: pod) {
                 let claim: Object? = try await cache.object(
                     .persistentVolumeClaim, namespace: pod.namespace, name: name, .cached)?.object
-                guard let claim, let target = claim.spec["volumeName"]?.stringValue,
+                guard let claim,
+                    let target = CoreV1.PersistentVolumeClaim(claim).spec.volumeName.ifPresent,
                     let volume = try await cache.object(
                         .persistentVolume, namespace: "", name: target, .cached)?.object,
-                    CoreV1.PersistentVolume(volume).spec.claimRef.uid == claim.uid
+                    claim.hasUID(CoreV1.PersistentVolume(volume).spec.claimRef.uid)
                 else { continue }
                 found.append(volume)
             }

@@ -3,6 +3,7 @@ import CEL
 import Documents
 import Identity
 import Logging
+import Views
 
 /// Asks a server about requests with SubjectAccessReviews.
 struct AccessWebhook: Sendable {
@@ -32,6 +33,7 @@ struct AccessWebhook: Sendable {
             "matchConditions")
         self.name = name
         self.log = log
+        // Untyped: this is a configuration file.
         guard let timeout = try setting["timeout"].milliseconds(), (1...30_000).contains(timeout)
         else { throw setting["timeout"].fault("is required, and at most 30s") }
         timeoutMilliseconds = timeout
@@ -63,6 +65,7 @@ struct AccessWebhook: Sendable {
         try file.allow("apiVersion", "kind", "authorizers")
         var steps: [AuthorizerStep] = []
         var (names, types): (Set<String>, Set<String>) = ([], [])
+        // Untyped: this is a configuration file.
         for entry in try file["authorizers"].list() {
             let type: String = try entry["type"].choice(
                 "Node", "RBAC", "Webhook", "AlwaysAllow", "AlwaysDeny")
@@ -92,6 +95,7 @@ struct AccessWebhook: Sendable {
         var spec: JSON = Self.spec(user, request)
         do throws(SignInFailure) {
             guard try matches(spec) else { return AccessDecision(.noOpinion) }
+            // Untyped: v1beta1 has no view.
             if version == "v1beta1" { (spec["group"], spec["groups"]) = (spec["groups"], nil) }
             return try await ask(spec)
         } catch {
@@ -125,10 +129,11 @@ struct AccessWebhook: Sendable {
         if let known = cache.answer(to: question) { return known }
         let answer: JSON = try await server.call(
             body: question, timeoutMilliseconds: timeoutMilliseconds)
-        guard let status = answer["status"] else { throw SignInFailure("the answer has no status") }
+        let status = AuthorizationV1.SubjectAccessReview(answer).status
+        guard AnyKind(answer).status != nil else { throw SignInFailure("the answer has no status") }
         let decision = AccessDecision(
-            status["denied"] == true ? .deny : status["allowed"] == true ? .allow : .noOpinion,
-            reason: String(status["reason"]?.stringValue?.prefix(1_024) ?? ""))
+            status.denied ? .deny : status.allowed ? .allow : .noOpinion,
+            reason: String(status.reason.prefix(1_024)))
         cache.keep(
             decision, to: question,
             milliseconds: decision.verdict == .allow ? allowedMilliseconds : refusedMilliseconds)
@@ -138,7 +143,7 @@ struct AccessWebhook: Sendable {
     private static func spec(_ user: UserInfo, _ request: AccessRequest) -> JSON {
         var spec: JSON = ["user": .string(user.name), "uid": .string(user.uid)]
         spec["groups"] = .array(user.groups.map(JSON.string))
-        spec["extra"] = user.json["extra"] ?? [:]
+        spec["extra"] = .object(AuthenticationV1.UserInfo(user.json).extra)
         if let path = request.path {
             spec["nonResourceAttributes"] = ["path": .string(path), "verb": .string(request.verb)]
             return spec

@@ -1,6 +1,7 @@
 import Basics
 import Documents
 import Identity
+import Views
 
 /// Asks a server about bearer tokens with TokenReviews.
 struct TokenWebhook: Sendable {
@@ -29,23 +30,22 @@ struct TokenWebhook: Sendable {
         ]
         let question: Bytes = review.bytes()
         if let known: Answer? = cache.answer(to: question) { return known }
-        let status: JSON = try await server.call(body: question)["status"] ?? [:]
+        let status = AuthenticationV1.TokenReview(try await server.call(body: question)).status
         let answer: Answer? = answer(status, audiences)
         cache.keep(answer, to: question, milliseconds: cacheMilliseconds)
         return answer
     }
 
-    private func answer(_ status: JSON, _ wanted: [String]) -> Answer? {
-        func texts(_ json: JSON?) -> [String] { json?.elements.compactMap(\.stringValue) ?? [] }
-        let named: [String] = texts(status["audiences"])
+    private func answer(_ status: AuthenticationV1.TokenReviewStatus, _ wanted: [String]) -> Answer?
+    {
+        let named: [String] = status.audiences
         let audiences: [String] = wanted.filter((named.isEmpty ? [ownAudience] : named).contains)
-        guard status["authenticated"] == true, !audiences.isEmpty, let given = status["user"],
-            let name = given["username"]?.stringValue, !name.isEmpty
+        guard status.authenticated, !audiences.isEmpty, let name = status.user.username.ifPresent
         else { return nil }
-        var user = UserInfo(name: name, groups: texts(given["groups"]))
-        user.uid = given["uid"]?.stringValue ?? ""
-        for member in given["extra"]?.objectValue?.members ?? [] {
-            user.extra[member.key] = texts(member.value)
+        var user = UserInfo(name: name, groups: status.user.groups.compactMap(\.ifPresent))
+        user.uid = status.user.uid
+        for member in status.user.extra {
+            user.extra[member.key] = member.value.elements.compactMap(\.stringValue)
         }
         return (user, audiences)
     }

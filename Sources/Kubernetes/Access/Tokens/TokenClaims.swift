@@ -34,17 +34,18 @@ public struct TokenClaims: Sendable {
     }
 
     init?(_ json: JSON) {
-        guard json["iss"]?.stringValue == Self.issuer, let own = json["kubernetes.io"] else {
-            return nil
-        }
+        // Untyped: a token is not an object.
+        guard json["iss"]?.stringValue == Self.issuer, let own = json["kubernetes.io"],
+            let namespace = own["namespace"]?.stringValue
+        else { return nil }
         audiences = json["aud"]?.elements.compactMap(\.stringValue) ?? []
         expiry = json["exp"]?.intValue
         issuedAt = json["nbf"]?.intValue ?? 0
         id = json["jti"]?.stringValue ?? ""
-        namespace = own["namespace"]?.stringValue ?? ""
+        self.namespace = namespace
         for kind in [ResourceKind.serviceAccount] + Self.bindableKinds {
             guard let name = own.path(kind.singular, "name")?.stringValue else { continue }
-            let uid: String = own.path(kind.singular, "uid")?.stringValue ?? ""
+            guard let uid = own.path(kind.singular, "uid")?.stringValue else { return nil }
             references.append(Reference(kind: kind, name: name, uid: uid))
         }
         guard references.first?.kind == .serviceAccount else { return nil }

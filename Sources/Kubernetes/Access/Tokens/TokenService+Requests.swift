@@ -92,7 +92,7 @@ extension TokenService {
         let reference: AuthenticationV1.BoundObjectReference = spec.boundObjectRef
         guard reference.kind == "Pod",
             let pod = try await session.object(.pod, namespace: namespace, name: reference.name),
-            pod.uid == reference.uid, CoreV1.Pod(pod).spec.nodeName == node
+            pod.hasUID(reference.uid), CoreV1.Pod(pod).spec.nodeName == node
         else { throw .forbidden("node \"\(node)\" may only request tokens bound to its own pods") }
         guard spec.audiences.count == 1 else {
             throw .forbidden("a node may request a token for only one audience")
@@ -112,7 +112,7 @@ extension TokenService {
     {
         var audiences: [String] = []
         for volume in CoreV1.Pod(pod).spec.volumes {
-            var driver: String = volume.csi.driver
+            var driver: String? = volume.csi.driver.ifPresent
             let name: String =
                 volume.ephemeral.exists
                 ? "\(pod.name)-\(volume.name)" : volume.persistentVolumeClaim.claimName
@@ -122,12 +122,11 @@ extension TokenService {
                 let bound = try await session.object(
                     .persistentVolume, name: CoreV1.PersistentVolumeClaim(claim).spec.volumeName)
             {
-                driver = CSIVolume(bound)?.driver ?? ""
+                driver = CSIVolume(bound)?.driver.ifPresent
             }
-            guard !driver.isEmpty, let found = try await session.object(.csiDriver, name: driver)
+            guard let driver, let found = try await session.object(.csiDriver, name: driver)
             else { continue }
-            let requests: [JSON] = found.spec["tokenRequests"]?.elements ?? []
-            audiences += requests.compactMap { $0["audience"]?.stringValue }
+            audiences += StorageV1.CSIDriver(found).spec.tokenRequests.map(\.audience)
         }
         return audiences
     }

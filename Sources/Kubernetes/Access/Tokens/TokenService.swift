@@ -61,6 +61,9 @@ public final class TokenService: Sendable {
         if version != entry.liveVersion.withLock({ $0 }) {
             var isStable = true
             for reference in entry.claims.dependencies {
+                guard !reference.uid.isEmpty else {
+                    throw invalid("belongs to a \(reference.kind.kind) without a UID")
+                }
                 let object: Object? = try await find(reference, in: entry.claims.namespace)
                 let end: WallTime? = object?.deletionTimestamp?.adding(seconds: Self.leewaySeconds)
                 guard object != nil, now <= end ?? now else {
@@ -91,7 +94,7 @@ public final class TokenService: Sendable {
             guard
                 let found: CachedObject = cache.peek(
                     reference.kind, namespace: entry.claims.namespace, name: reference.name),
-                let object: Object = found.object, object.uid == reference.uid,
+                let object: Object = found.object, object.hasUID(reference.uid),
                 object.deletionTimestamp == nil
             else { return nil }
             objects.append(ObjectCache.Stamp(found))

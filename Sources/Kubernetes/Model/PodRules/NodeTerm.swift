@@ -1,5 +1,6 @@
 public import Documents
 import Objects
+import Views
 
 /// A node selector term: requirements on labels and on the node's name, all of which must hold.
 public struct NodeTerm: Sendable, Hashable {
@@ -13,20 +14,17 @@ public struct NodeTerm: Sendable, Hashable {
 
     /// From a `NodeSelectorTerm`. One with an unknown operator matches no node.
     public init(_ json: JSON) {
-        labels = Self.selector(json["matchExpressions"])
-        fields = Self.selector(json["matchFields"])
+        let term = CoreV1.NodeSelectorTerm(json)
+        labels = Self.selector(term.matchExpressions)
+        fields = Self.selector(term.matchFields)
     }
 
-    private static func selector(_ json: JSON?) -> LabelSelector {
+    private static func selector(_ rules: [CoreV1.NodeSelectorRequirement]) -> LabelSelector {
         var selector = LabelSelector()
-        for rule in json?.elements ?? [] {
-            guard let relation = operators[rule["operator"]?.stringValue ?? ""] else {
-                return .nothing
-            }
+        for rule in rules {
+            guard let relation = operators[rule.operator] else { return .nothing }
             selector.requirements.append(
-                LabelSelector.Requirement(
-                    key: rule["key"]?.stringValue ?? "", operator: relation,
-                    values: rule["values"]?.elements.compactMap(\.stringValue) ?? []))
+                LabelSelector.Requirement(key: rule.key, operator: relation, values: rule.values))
         }
         return selector
     }

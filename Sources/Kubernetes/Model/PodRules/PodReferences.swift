@@ -18,11 +18,11 @@ public enum PodReferences {
                 $0.ephemeral.exists ? "\(pod.name)-\($0.name)" : $0.persistentVolumeClaim.claimName
             }
         case "resourceclaims":
-            let entries: [JSON] =
-                (pod.spec["resourceClaims"]?.elements ?? [])
-                + (pod.status["resourceClaimStatuses"]?.elements ?? [])
-                + [pod.status["extendedResourceClaimStatus"] ?? .null]
-            names = entries.compactMap { $0["resourceClaimName"]?.stringValue }
+            let status = CoreV1.Pod(pod).status
+            names =
+                spec.resourceClaims.compactMap(\.resourceClaimName)
+                + status.resourceClaimStatuses.compactMap(\.resourceClaimName)
+                + [status.extendedResourceClaimStatus.resourceClaimName]
         default: names = []
         }
         return names.filter { !$0.isEmpty }
@@ -36,7 +36,7 @@ public enum PodReferences {
         }
         for volume in spec.volumes {
             names.append(volume.secret.secretName)
-            names.append(volume.json.path("csi", "nodePublishSecretRef", "name")?.stringValue ?? "")
+            names.append(volume.csi.nodePublishSecretRef.name)
             names += volume.projected.sources.map(\.secret.name)
         }
         return names

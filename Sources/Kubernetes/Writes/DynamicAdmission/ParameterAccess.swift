@@ -19,9 +19,12 @@ struct ParameterAccess: ValidatingAdmission {
     }
 
     func validate(_ request: AdmissionRequest, _ session: AdmissionSession) async throws(APIError) {
-        let spec: JSON = request.object["spec"] ?? .null
-        let fields: [String] = ["paramKind", "paramRef", "policyName"]
-        if fields.allSatisfy({ spec[$0] == request.old?.spec[$0] }) { return }
+        func parameters(_ spec: JSON) -> (JSON, JSON, String) {
+            let binding = PolicyBinding.Spec(spec)
+            return (Policy.Spec(spec).paramKind.json, binding.paramRef.json, binding.policyName)
+        }
+        let spec: JSON = AnyKind(request.object).spec ?? .null
+        if parameters(spec) == parameters(request.old?.spec ?? .null) { return }
         var access = AccessRequest(verb: "get", group: "*", resource: "*")
         var policy: JSON? = spec
         if let policyKind: ResourceKind = Self.policyKinds[request.kind] {

@@ -73,7 +73,7 @@ struct RequestMatcher: Sendable {
         if let included { found = first(included) }
         guard let found, first(excluded) == nil else { return nil }
         if objects.isEverything { return found }
-        let labelled: [JSON] = [request.object, request.old].filter { $0["metadata"] != nil }
+        let labelled: [JSON] = [request.object, request.old].filter { AnyKind($0).metadata.exists }
         return labelled.contains { objects.matches(object: $0) } ? found : nil
     }
 }

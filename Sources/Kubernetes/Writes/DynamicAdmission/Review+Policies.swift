@@ -33,7 +33,7 @@ extension Review {
             do { applies = try scope.meets(binding.policy.conditions) } catch { try fail(error) }
             for mutation in binding.policy.mutations where applies {
                 do {
-                    let shown: JSON = scope.document["object"] ?? .null
+                    let shown: JSON = AdmissionV1.AdmissionRequest(scope.document).object ?? .null
                     let change: JSON = try scope.value(mutation.value).json()
                     let result: JSON =
                         try mutation.isPatch

@@ -5,6 +5,7 @@ import Identity
 import Objects
 import Pipeline
 import Streams
+import Views
 
 extension Review {
     struct Call: Sendable {
@@ -32,13 +33,11 @@ extension Review {
 
     func mutate(with call: Call) async throws(APIError) {
         let answer = await call.webhook.call(call.document, mayPatch: true, using: backends)
-        guard let encoded: String = try settle(answer, call.webhook)?["patch"]?.stringValue,
-            !encoded.isEmpty
-        else { return }
+        guard let encoded = try settle(answer, call.webhook)?.patch.ifPresent else { return }
         do {
             let patch: JSON = try JSON.parse(Base64.decode(encoded).get())
             if patch.isNull || patch.arrayValue?.isEmpty == true { return }
-            let shown: JSON = call.document["object"] ?? .null
+            let shown: JSON = AdmissionV1.AdmissionRequest(call.document).object ?? .null
             if shown.isNull { throw WebhookFailure("a delete has no object to change") }
             let patched: JSON = try JSONPatch(patch).apply(to: shown)
             if patched != shown { try await request.accept(patched, in: call.version) }
@@ -81,7 +80,9 @@ extension Review {
 
     /// Returns a response that allows the request, or nil for a failure that is ignored.
     @discardableResult
-    private func settle(_ answer: Webhook.Answer, _ webhook: Webhook) throws(APIError) -> JSON? {
+    private func settle(_ answer: Webhook.Answer, _ webhook: Webhook) throws(APIError)
+        -> AdmissionV1.AdmissionResponse?
+    {
         switch answer {
         case .failure(let failure):
             let message: String = "failed calling webhook \"\(webhook.name)\": \(failure)"
@@ -91,15 +92,13 @@ extension Review {
             AuditAnnotations.add(webhook.name + "/failed-open", failure.description)
             return nil
         case .success(let response):
-            session.warnings += (response["warnings"] ?? .null).elements.compactMap {
-                $0.stringValue
+            session.warnings += response.warnings.compactMap(\.ifPresent)
+            for (key, value) in response.auditAnnotations.sorted(by: <) {
+                AuditAnnotations.add("\(webhook.name)/\(key)", value)
             }
-            for note in response["auditAnnotations"]?.objectValue ?? JSONObject() {
-                AuditAnnotations.add("\(webhook.name)/\(note.key)", note.value.stringValue ?? "")
-            }
-            if response["allowed"]?.boolValue == true { return response }
+            if response.allowed { return response }
             session.isDeniedByWebhook = true
-            throw webhook.denial(response["status"] ?? .null)
+            throw webhook.denial(response.status)
         }
     }
 }

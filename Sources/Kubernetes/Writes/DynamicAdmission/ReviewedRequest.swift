@@ -79,11 +79,12 @@ public struct ReviewedRequest: Sendable {
     func write(to write: inout AdmissionRequest) {
         switch subresource {
         case .scale:
-            write.object[path: kind.rules.scale.specReplicas] = object.path("spec", "replicas") ?? 0
+            let replicas = AutoscalingV1.Scale(object).spec.replicas
+            write.object[path: kind.rules.scale.specReplicas] = .integer(replicas)
         case .binding:
             var pod = CoreV1.Pod(write.object)
             let binding = Object(kind: .binding, json: object)
-            pod.spec.nodeName = CoreV1.ObjectReference(object["target"] ?? .null).name
+            pod.spec.nodeName = CoreV1.Binding(object).target.name
             pod.metadata.annotations.merge(binding.annotations) { $1 }
             pod.metadata.labels.merge(binding.labels) { $1 }
             write.object = pod.json
@@ -128,6 +129,7 @@ public struct ReviewedRequest: Sendable {
         }
         let mayRename: Bool =
             operation == .create && !hasForeignBody && options.authorized?.name == ""
+        // Untyped: these fields are copied as they are spelled.
         for key in Self.serverMetadata + (mayRename ? [] : ["name"]) {
             json.set(object.path("metadata", key), at: "metadata", key)
         }
@@ -140,12 +142,13 @@ public struct ReviewedRequest: Sendable {
             throw .badRequest("the options of a connection cannot be changed")
         }
         let json: JSON = try RequestBody.conform(
-            mutated, apiVersion: object["apiVersion"]?.stringValue ?? "",
-            kind: object["kind"]?.stringValue ?? "", fieldValidation: .ignore
+            mutated, apiVersion: AnyKind(object).apiVersion, kind: AnyKind(object).kind,
+            fieldValidation: .ignore
         ).json
         guard subresource == .binding else { return json }
         // No validation of the pod follows a binding.
         let errors: [FieldError] = ValidatedField.errors(in: json) { binding in
+            // Untyped: validation goes by the paths that its errors name.
             binding["target"]["name"].require(NameRules.dnsSubdomain)
             binding["metadata"]["labels"].checkLabels()
             binding["metadata"]["annotations"].checkAnnotations()
@@ -160,12 +163,11 @@ public struct ReviewedRequest: Sendable {
     }
 
     private func bodyKind(_ version: ResourceKind) -> JSON {
-        let apiVersion: String =
-            hasForeignBody ? object["apiVersion"]?.stringValue ?? "" : version.apiVersion
+        let apiVersion: String = hasForeignBody ? AnyKind(object).apiVersion : version.apiVersion
         let parts: [String] = apiVersion.split(separator: "/").map { String($0) }
         let group: String = parts.count > 1 ? parts[0] : ""
         var json: JSON = ["group": .string(group), "version": .string(parts.last ?? "")]
-        json["kind"] = hasForeignBody ? object["kind"] : JSON.string(version.kind)
+        json["kind"] = .string(hasForeignBody ? AnyKind(object).kind : version.kind)
         return json
     }
 

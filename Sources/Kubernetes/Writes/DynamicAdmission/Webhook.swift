@@ -9,7 +9,7 @@ import Views
 
 /// One webhook of a configuration, and the AdmissionReview protocol.
 final class Webhook: Sendable {
-    typealias Answer = Result<JSON, WebhookFailure>
+    typealias Answer = Result<AdmissionV1.AdmissionResponse, WebhookFailure>
 
     let name: String
     let matcher: RequestMatcher
@@ -50,7 +50,7 @@ final class Webhook: Sendable {
             let answer: JSON = try await endpoint.post(
                 review, using: backends, timeoutSeconds: timeoutSeconds)
             guard let fault: String = fault(in: answer, to: review, mayPatch: mayPatch) else {
-                return .success(answer["response"] ?? .null)
+                return .success(AdmissionV1.AdmissionReview(answer).response)
             }
             return .failure(WebhookFailure("invalid response: " + fault))
         } catch {
@@ -59,37 +59,38 @@ final class Webhook: Sendable {
     }
 
     private func fault(in answer: JSON, to review: JSON, mayPatch: Bool) -> String? {
-        guard var response: JSONObject = answer["response"]?.objectValue else {
+        let response = AdmissionV1.AdmissionReview(answer).response
+        guard var members: JSONObject = response.json.objectValue else {
             return "the review has no response"
         }
-        response.removeAll { $0.value.isNull || $0.value == "" }
-        if let allowed = response["allowed"], allowed.boolValue == nil {
+        // Untyped: a view would read a value of the wrong type as an absent one.
+        members.removeAll { $0.value.isNull || $0.value == "" }
+        if let allowed = members["allowed"], allowed.boolValue == nil {
             return "allowed is not a boolean"
         }
-        if let patch = response["patch"], patch.stringValue == nil {
+        if let patch = members["patch"], patch.stringValue == nil {
             return "patch is not Base64 text"
         }
+
         guard reviewVersion == "v1" else { return nil }
-        guard answer["kind"] == review["kind"], answer["apiVersion"] == review["apiVersion"] else {
+        let (sent, received) = (AnyKind(review), AnyKind(answer))
+        guard received.kind == sent.kind, received.apiVersion == sent.apiVersion else {
             return "expected an AdmissionReview of admission.k8s.io/v1"
         }
-        guard response["uid"] == review.path("request", "uid") else {
+        guard response.uid == AdmissionV1.AdmissionReview(review).request.uid else {
             return "uid is not that of the request"
         }
-        guard response["patch"] != nil else { return nil }
+        guard !response.patch.isEmpty else { return nil }
         guard mayPatch else { return "a validating webhook cannot return a patch" }
-        return response["patchType"] == "JSONPatch" ? nil : "patchType must be JSONPatch"
+        return response.patchType == "JSONPatch" ? nil : "patchType must be JSONPatch"
     }
 
-    func denial(_ status: JSON) -> APIError {
-        let code: Int64 = status["code"]?.intValue ?? 0
-        let reason: String = status["reason"]?.stringValue ?? ""
-        let message: String = status["message"]?.stringValue ?? ""
-        let cause: String = message.isEmpty ? reason : message
+    func denial(_ status: MetaV1.Status) -> APIError {
+        let cause: String = status.message.ifPresent ?? status.reason
         let ending: String = cause.isEmpty ? " without explanation" : ": " + cause
         return APIError(
-            code: (400...599).contains(code) ? Int(code) : 400, reason: reason,
+            code: (400...599).contains(status.code) ? Int(status.code) : 400, reason: status.reason,
             message: "admission webhook \"\(name)\" denied the request" + ending,
-            details: status["details"]?.objectValue.map(JSON.object))
+            details: status.details.json.objectValue.map(JSON.object))
     }
 }

@@ -23,7 +23,7 @@ public struct AdmissionRequest: Sendable {
     public var user: UserInfo { options.user }
     public var name: String { metadata.name }
     public var namespace: String { metadata.namespace }
-    package var metadata: MetaV1.ObjectMeta { MetaV1.ObjectMeta(object["metadata"] ?? .null) }
+    package var metadata: MetaV1.ObjectMeta { AnyKind(object).metadata }
 
     package var podSpec: CoreV1.PodSpec { CoreV1.Pod(object).spec }
 

@@ -79,8 +79,8 @@ extension WritePipeline {
             uid: object.uid.isEmpty ? Names.uid(using: &random) : object.uid, nameSuffix: "")
         var request = try await reviewCreate(kind, begun, options, session, now: now)
         // A pod's initial status depends on the resources that admission gave it.
-        if kind != .pod, kind.hasSubresource(.status), let status = object.json["status"],
-            status != request.object["status"]
+        if kind != .pod, kind.hasSubresource(.status), let status = AnyKind(object).status,
+            status != AnyKind(request.object).status
         {
             var json: JSON = request.object
             json["status"] = status
@@ -110,7 +110,7 @@ extension WritePipeline {
             guards += step.guards
             if part == .status {
                 // Defaults that are newer than the object must not change the rest of it.
-                current.json["status"] = step.object["status"]
+                current.json["status"] = AnyKind(step.object).status
                 Self.copyMetadata(
                     ["managedFields"] + withStatus, from: step.object, to: &current.json)
             } else {
@@ -119,7 +119,7 @@ extension WritePipeline {
         }
         let new = Object(kind: old.kind, json: json)
         // Only the writer knows whether a change of metadata needs a new generation.
-        if old.kind.custom == nil, json["spec"] != nil, new.spec == old.spec,
+        if old.kind.custom == nil, AnyKind(new).spec != nil, new.spec == old.spec,
             new.generation >= old.generation
         {
             Self.copyMetadata(["generation"], from: json, to: &current.json)
@@ -146,15 +146,20 @@ extension WritePipeline {
             pod.status.conditions = wanted.status.conditions
             return pod.json
         case .finalize:
-            next.set(json.path("spec", "finalizers"), at: "spec", "finalizers")
+            var namespace = CoreV1.Namespace(next)
+            namespace.spec.finalizers = CoreV1.Namespace(json).spec.finalizers
+            return namespace.json
         case .approval:
             guard decisions(json) != decisions(next) else { return nil }
-            next.set(json.path("status", "conditions"), at: "status", "conditions")
+            var signing = CertificatesV1.CertificateSigningRequest(next)
+            signing.status.conditions =
+                CertificatesV1.CertificateSigningRequest(json).status.conditions
+            return signing.json
         case .status:
-            next["status"] = json["status"]
+            next["status"] = AnyKind(json).status
         default:
             next = json
-            if current.kind.hasSubresource(.status) { next["status"] = current.json["status"] }
+            if current.kind.hasSubresource(.status) { next["status"] = AnyKind(current).status }
             let kept: [String] = ["managedFields", "generation", "resourceVersion"]
             copyMetadata(kept + deletionFields, from: current.json, to: &next)
         }
@@ -163,12 +168,12 @@ extension WritePipeline {
 
     /// The conditions of a CertificateSigningRequest that only its approval may change.
     private static func decisions(_ json: JSON) -> [JSON] {
-        (json.path("status", "conditions")?.elements ?? []).filter {
-            $0["type"] == "Approved" || $0["type"] == "Denied"
-        }
+        CertificatesV1.CertificateSigningRequest(json).status.conditions
+            .filter { $0.type == "Approved" || $0.type == "Denied" }.map(\.json)
     }
 
     private static func copyMetadata(_ keys: [String], from source: JSON, to target: inout JSON) {
+        // Untyped: these fields are copied as they are spelled.
         for key in keys {
             let value: JSON? = source.path("metadata", key)
             if value != target.path("metadata", key) { target.set(value, at: "metadata", key) }

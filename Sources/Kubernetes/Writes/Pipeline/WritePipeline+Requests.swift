@@ -18,7 +18,7 @@ extension WritePipeline {
             access.verb = "create"
             try await authorizer?.require(options.user, access)
         }
-        let isNamed: Bool = !MetaV1.ObjectMeta(json["metadata"] ?? .null).name.isEmpty
+        let isNamed: Bool = !AnyKind(json).metadata.name.isEmpty
         return try await run(options, mustBeNew: isNamed) { session async throws(APIError) in
             let kind: ResourceKind = try await latest(kind, session)
             var random = BufferedRandom(cache)

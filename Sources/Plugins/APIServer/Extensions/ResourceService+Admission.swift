@@ -2,6 +2,7 @@ import Documents
 import DynamicAdmission
 import Objects
 import Pipeline
+import Views
 
 /// Webhooks and policies for the subresources that store no object.
 extension ResourceService {
@@ -14,7 +15,7 @@ extension ResourceService {
         body.json["apiVersion"] = .string(apiVersion)
         body.json["kind"] = .string(kind)
         var options: WriteOptions = try context.writeOptions()
-        if body.json.path("deleteOptions", "dryRun")?.elements.isEmpty == false {
+        if !PolicyV1.Eviction(body.json).deleteOptions.dryRun.isEmpty {
             options.isDryRun = true
         }
         let admitted = try await dynamicAdmission.admit(

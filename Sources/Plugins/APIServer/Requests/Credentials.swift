@@ -26,7 +26,7 @@ extension HTTPHeaders {
     var impersonatedUser: UserInfo? {
         guard contains(where: { $0.name.hasPrefix("impersonate-") }) else { return nil }
         var user = UserInfo(name: first("impersonate-user") ?? "", groups: all("impersonate-group"))
-        user.uid = first("impersonate-uid") ?? ""
+        if let uid = first("impersonate-uid") { user.uid = uid }
         for field in self where field.name.hasPrefix(Self.extraPrefix) {
             let key: String = PercentCoding.decode(field.name.dropFirst(Self.extraPrefix.count))
             user.extra[key, default: []].append(field.value)

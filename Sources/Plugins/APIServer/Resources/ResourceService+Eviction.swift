@@ -14,7 +14,7 @@ extension ResourceService {
         let (body, warnings) = try await admittedBody(
             context, .eviction, apiVersion: "policy/v1", kind: "Eviction")
         try context.checkIdentity(of: body)
-        let deletion = try DeleteOptions(body["deleteOptions"] ?? .null)
+        let deletion = try DeleteOptions(PolicyV1.Eviction(body).deleteOptions.json)
         var options: WriteOptions = try context.writeOptions()
         options.isDryRun = options.isDryRun || deletion.isDryRun
         // Webhooks see the eviction, and not the delete that it causes.

@@ -51,7 +51,9 @@ extension RequestInfo {
             let text = query["fieldSelector"], let fields = try? FieldSelector(parsing: text)
         else { return action }
         action.select(fields)
-        if verb != "deletecollection", name.isEmpty { action.name = fields.requiredName ?? "" }
+        if verb != "deletecollection", name.isEmpty, let selected = fields.requiredName {
+            action.name = selected
+        }
         return action
     }
 }

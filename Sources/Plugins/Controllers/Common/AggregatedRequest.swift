@@ -1,4 +1,5 @@
 public import Documents
+import Views
 
 /// A request of a controller to an API that an APIService hands to another server.
 public struct AggregatedRequest: Sendable, Equatable {
@@ -22,7 +23,7 @@ struct AggregatedFailure: Error, CustomStringConvertible {
     init(_ description: String) { self.description = description }
 
     init(_ response: (status: Int, body: JSON)) {
-        let message: String? = response.body["message"]?.stringValue
+        let message: String? = MetaV1.Status(response.body).message.ifPresent
         description = message.map { String($0.prefix(500)) } ?? "status \(response.status)"
     }
 }

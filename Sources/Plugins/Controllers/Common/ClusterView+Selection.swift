@@ -3,12 +3,13 @@ import Kinds
 import ObjectCache
 import Objects
 import Reconciling
+import Views
 
 extension ObjectIndex {
     /// Workloads, budgets and Services by one label that their selector requires.
     static let selector: ObjectIndex = ObjectIndex { cached in
         guard let selector: JSON = cached.object?.workloadSelector else { return [] }
-        let keys: [String] = labelKeys(cached.namespace, selector["matchLabels"])
+        let keys = labelKeys(cached.namespace, MetaV1.LabelSelector(selector).storedMatchLabels)
         // The longest is the most likely to be unique.
         let key: String? = keys.max { ($0.utf8.count, $0) < ($1.utf8.count, $1) }
         if key == nil, cached.kind == .service { return [] }
@@ -51,17 +52,17 @@ extension ClusterView {
     func all(_ kind: ResourceKind, selecting object: Object) -> [Object] {
         let namespace: String = object.namespace
         guard count(kind, in: namespace) > 0 else { return [] }
-        let keys: [String] = ObjectIndex.labelKeys(namespace, object.metadata["labels"])
+        let keys = ObjectIndex.labelKeys(namespace, AnyKind(object).metadata.storedLabels)
         return (keys + [namespace]).flatMap { entries(kind, index: .selector, key: $0) }.decoded
             .filter { LabelSelector(stored: $0.workloadSelector).matches(object) }
     }
 
     /// The objects without a controller that the workload's selector matches.
     func orphans(_ kind: ResourceKind, selectedBy owner: Object) -> [Object] {
-        let selector: JSON? = owner.workloadSelector
-        let matcher = LabelSelector(stored: selector)
+        let selector = MetaV1.LabelSelector(owner.workloadSelector ?? .null)
+        let matcher = LabelSelector(stored: selector.json)
         func size(_ key: String) -> Int { count(.pod, index: .orphanLabel, key: key) }
-        let keys: [String] = ObjectIndex.labelKeys(owner.namespace, selector?["matchLabels"])
+        let keys: [String] = ObjectIndex.labelKeys(owner.namespace, selector.storedMatchLabels)
         guard kind == .pod, let rarest: String = keys.min(by: { size($0) < size($1) }) else {
             return orphans(kind, in: owner.namespace).filter { matcher.matches($0) }
         }

@@ -2,12 +2,20 @@ import Documents
 import Kinds
 import Objects
 import Reconciling
+import Views
 
 extension Object {
     /// The selector of a workload, budget or Service as a `LabelSelector` object.
     var workloadSelector: JSON? {
-        kind == .replicationController || kind == .service
-            ? ["matchLabels": spec["selector"] ?? [:]] : spec["selector"]
+        // All have the field, but in the two oldest kinds it holds only the labels.
+        let selector = AppsV1.ReplicaSet(self).spec.selector.ifPresent?.json
+        return kind == .replicationController || kind == .service
+            ? ["matchLabels": selector ?? [:]] : selector
+    }
+
+    /// The pod template of a workload. All have it where a ReplicaSet has.
+    var workloadTemplate: JSON {
+        AppsV1.ReplicaSet(self).spec.template.ifPresent?.json ?? [:]
     }
 }
 

@@ -3,6 +3,7 @@ import Documents
 import Objects
 import Pipeline
 import Reconciling
+import Views
 
 /// A hash of what a plan changes, without what differs each time a controller does the same:
 /// times, UIDs, generations and the generated names of its new objects.
@@ -35,7 +36,7 @@ struct PlanFingerprint: Hashable {
         -> String?
     {
         guard object.controllerOwner?.name == key.name, object.kind != key.kind,
-            let prefix: String = object.metadata["generateName"]?.stringValue,
+            let prefix: String = AnyKind(object).metadata.generateName.ifPresent,
             let created: WallTime = object.creationTimestamp,
             now < created.adding(seconds: youngSeconds)
         else { return nil }

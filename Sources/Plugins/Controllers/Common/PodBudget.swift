@@ -4,6 +4,7 @@ import Kinds
 import ObjectCache
 import Objects
 import Reconciling
+import Views
 
 /// Bounds the pods of one workload to what the nodes can hold plus a backlog, so that a huge
 /// replica count cannot exhaust memory or disk.
@@ -34,7 +35,7 @@ struct PodBudget {
     }
 
     private static func capacity(of node: Object) -> Int {
-        let pods: JSON? = node.status.path("allocatable", "pods")
+        let pods: JSON? = CoreV1.Node(node).status.allocatable["pods"]
         return Int(clamping: max(0, pods.flatMap { Quantity($0) }?.value ?? 0))
     }
 }

@@ -20,9 +20,9 @@ struct RevisionHistory {
         guard var revisions: [Object] = work.claim(.controllerRevision) else { return nil }
         revisions.sort { number($0) < number($1) }
         let owner: Object = work.owner
-        let wanted: JSON = owner.spec["template"] ?? [:]
+        let wanted: JSON = owner.workloadTemplate
         let highest: Int64 = revisions.last.map(number) ?? 0
-        var collisions: Int64 = owner.status.count("collisionCount")
+        var collisions: Int64 = AppsV1.StatefulSet(owner).status.collisionCount ?? 0
         if let found: Object = revisions.last(where: { areEqual(template(of: $0), wanted) }) {
             if number(found) < highest {
                 var renumbered = AppsV1.ControllerRevision(found)
@@ -60,7 +60,8 @@ struct RevisionHistory {
     }
 
     static func template(of revision: Object) -> JSON {
-        var template: JSON = revision.json.path("data", "spec", "template") ?? [:]
+        let patch = AppsV1.StatefulSet(AppsV1.ControllerRevision(revision).data ?? .null)
+        var template: JSON = patch.spec.template.ifPresent?.json ?? [:]
         template["$patch"] = nil
         return template
     }

@@ -3,6 +3,7 @@ import Documents
 import Kinds
 import Objects
 import Reconciling
+import Views
 
 /// Builds the plan of one workload: a bounded number of writes, their events, and the status last.
 struct WorkloadPlan {
@@ -70,7 +71,7 @@ struct WorkloadPlan {
     mutating func allowedPods(existing: Int, wanted: Int) -> Int {
         guard wanted > 0 else { return 0 }
         let budget = PodBudget(
-            template: owner.spec["template"] ?? [:], existing: existing, wanted: wanted, view: view)
+            template: owner.workloadTemplate, existing: existing, wanted: wanted, view: view)
         if budget.allowed == 0, let refusal: String = budget.refusal {
             record(.warning, "FailedCreate", refusal)
             // Nodes may be added.
@@ -99,7 +100,7 @@ struct WorkloadPlan {
         }
         let reference = ObjectReference(object)
         guard view[reference] == nil, written.insert(reference).inserted else {
-            if json.path("metadata", "name") == nil { return create(kind, json) }
+            if AnyKind(json).metadata.name.isEmpty { return create(kind, json) }
             failCreate("\(kind.singular) \(object.name) already exists")
             return nil
         }

@@ -4,6 +4,7 @@ import Kinds
 import ObjectCache
 public import Objects
 public import Reconciling
+import Views
 
 /// Accepts the names of CustomResourceDefinitions, establishes them, and deletes their objects
 /// before a deleted definition goes.
@@ -107,7 +108,8 @@ public struct DefinitionController: Reconciler {
     }
 
     private static func accepted(_ status: JSON) -> Set<String> {
-        Set(nameKeys.flatMap { claims(status["acceptedNames"] ?? .null, $0) })
+        let names = APIExtensionsV1.CustomResourceDefinitionStatus(status).acceptedNames
+        return Set(nameKeys.flatMap { claims(names.json, $0) })
     }
 
     private static func builtInNames(in group: String) -> [String] {
@@ -126,13 +128,14 @@ public struct DefinitionController: Reconciler {
         }
         // A definition that was restored from history comes back with its last conditions.
         if !definition.isBeingDeleted { status.removeCondition("Terminating") }
-        let wanted: JSON = definition.spec["names"] ?? [:]
+        let wanted: JSON = APIExtensionsV1.CustomResourceDefinition(definition).spec.names.json
         let group: Group? = groups[Self.group(definition.name)]
         let builtIn: [String] = Self.builtInNames(in: Self.group(definition.name))
         func isTaken(_ name: String) -> Bool {
             builtIn.contains(name) || group?.isTaken(name, besides: definition.name) == true
         }
         var conflict: (reason: String, message: String)? = nil
+        // Untyped: each name is copied as it is spelled, and its key is part of the reason.
         for key in Self.nameKeys {
             if let name: String = Self.claims(wanted, key).first(where: isTaken) {
                 let reason: String = "\(key.prefix(1).uppercased())\(key.dropFirst())Conflict"

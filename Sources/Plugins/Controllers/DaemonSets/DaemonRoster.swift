@@ -58,10 +58,13 @@ struct DaemonRoster {
 
     mutating func invalidate(node: String) { stale.insert(node) }
 
+    /// Where the pods are listed that name no node. No Node has this name.
+    private static let noNode: String = ""
+
     /// Returns false if the DaemonSet has to release the pod.
     mutating func note(_ pod: Object, isPresent: Bool) -> Bool {
         guard pod.namespace == set.namespace else { return true }
-        let (node, name): (String, String) = (DaemonTemplate.node(of: pod) ?? "", pod.name)
+        let (node, name) = (DaemonTemplate.node(of: pod) ?? Self.noNode, pod.name)
         var names: [String] = podNames[node, default: []].filter { $0 != name }
         if isPresent { names.append(name) }
         podNames[node] = names.isEmpty ? nil : names.sorted()
@@ -113,7 +116,7 @@ struct DaemonRoster {
             placement: node.map { template.placement(name, $0) },
             revisions: all.map { $0.label(RevisionHistory.podLabel) }, active: active,
             hasEnded: staying.contains(where: \.podHasEnded),
-            hasUnbound: !name.isEmpty && staying.contains { $0.podNode.isEmpty })
+            hasUnbound: name != Self.noNode && staying.contains { $0.podNode.isEmpty })
     }
 
     // MARK: Reading

@@ -3,6 +3,7 @@ import Documents
 import Kinds
 import Objects
 import Reconciling
+import Views
 
 /// Frees the devices of a ResourceClaim whose pods are done, and deletes it if it was made for one.
 struct DeviceClaimController: Reconciler {
@@ -37,23 +38,24 @@ struct DeviceClaimController: Reconciler {
         var plan = Plan()
         guard let claim: Object = context.view[key] else { return plan }
         let view: ClusterView = context.view
-        let before: [JSON] = DeviceClaims.consumers(of: claim)
-        let consumers: [JSON] = before.filter { consumer in
-            guard consumer["resource"] == "pods", consumer["apiGroup"]?.stringValue ?? "" == ""
-            else { return true }
-            let pod = view.object(.pod, claim.namespace, consumer["name"]?.stringValue ?? "")
-            return pod.map { consumer["uid"] == .string($0.uid) && !Self.isDone($0) } ?? false
+        let before = DeviceClaims.consumers(of: claim)
+        let consumers = before.filter { consumer in
+            guard consumer.resource == "pods", consumer.apiGroup.isEmpty else { return true }
+            let pod = view.object(.pod, claim.namespace, consumer.name)
+            return pod.map { $0.hasUID(consumer.uid) && !Self.isDone($0) } ?? false
         }
         var changed: Object = claim
         // The finalizer marks an allocation as the scheduler's; others free their own.
         let isOurs: Bool = claim.finalizers.contains(DeviceClaims.finalizer)
         let isFree: Bool = consumers.isEmpty && (!before.isEmpty || claim.isBeingDeleted)
-        if isOurs, claim.status["allocation"] == nil {
+        if isOurs, !DeviceClaims.allocation(of: claim).exists {
             changed.finalizers.removeAll { $0 == DeviceClaims.finalizer }
         } else if isOurs, isFree {
             changed = DeviceClaims.deallocating(claim)
-        } else if consumers != before {
-            changed.status["reservedFor"] = consumers.isEmpty ? nil : .array(consumers)
+        } else if consumers.count < before.count {
+            var released = ResourceV1.ResourceClaim(claim)
+            released.status.reservedFor = consumers
+            changed.json = released.json
         } else if consumers.isEmpty, Self.isGenerated(claim),
             let owner = claim.controllerOwner, let pod = view.object(uid: owner.uid),
             pod.kind == .pod, Self.isDone(pod)

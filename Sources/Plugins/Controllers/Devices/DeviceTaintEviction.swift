@@ -5,6 +5,7 @@ import ObjectCache
 import Objects
 import PodRules
 import Reconciling
+import Views
 
 /// Deletes the pods that use a device with a `NoExecute` taint that their claim does not tolerate.
 struct DeviceTaintEviction: Reconciler {
@@ -34,21 +35,22 @@ struct DeviceTaintEviction: Reconciler {
         var plan = Plan()
         let (view, now): (ClusterView, WallTime) = (context.view, context.now)
         guard let claim: Object = view[key],
-            let due = DeviceClaims.results(of: claim).flatMap({ times($0, view, now) }).min()
+            let due = DeviceClaims.allocation(of: claim).devices.results
+                .flatMap({ times($0, view, now) }).min()
         else { return plan }
         guard due <= now else {
             plan.requeue(at: due, now: now)
             return plan
         }
         for consumer in DeviceClaims.consumers(of: claim) {
-            guard let pod = view.object(.pod, claim.namespace, consumer["name"]?.stringValue ?? ""),
-                consumer["uid"] == .string(pod.uid), !pod.isBeingDeleted, !pod.podNode.isEmpty
+            guard let pod = view.object(.pod, claim.namespace, consumer.name),
+                pod.hasUID(consumer.uid), !pod.isBeingDeleted, !pod.podNode.isEmpty
             else { continue }
             let message: String = "A device of the claim \(claim.name) has a NoExecute taint"
             plan.record(EventRecord(.normal, "DeviceTaintManagerEviction", message, about: pod))
             var doomed: Object = pod
-            var conditions: [JSON] = pod.status["conditions"]?.elements ?? []
-            conditions.removeAll { $0["type"] == "DisruptionTarget" }
+            var conditions: [JSON] = CoreV1.Pod(pod).status.conditions
+                .filter { $0.type != "DisruptionTarget" }.map(\.json)
             conditions.append([
                 "type": "DisruptionTarget", "status": "True", "message": .string(message),
                 "reason": "DeletionByDeviceTaintManager",
@@ -61,19 +63,21 @@ struct DeviceTaintEviction: Reconciler {
     }
 
     /// When each taint of an allocated device ends its use.
-    private func times(_ result: JSON, _ view: ClusterView, _ now: WallTime) -> [WallTime] {
+    private func times(
+        _ result: ResourceV1.DeviceRequestAllocationResult, _ view: ClusterView, _ now: WallTime
+    ) -> [WallTime] {
         let slices: [Object] = view.all(
-            .resourceSlice, index: DeviceIndexes.slicesByPool, key: DeviceClaims.pool(of: result))
-        let device: JSON? = DeviceIndexes.current(slices)
-            .flatMap { $0.spec["devices"]?.elements ?? [] }.first { $0["name"] == result["device"] }
+            .resourceSlice, index: DeviceIndexes.slicesByPool,
+            key: DeviceClaims.pool(of: result.json))
+        let device = DeviceIndexes.current(slices)
+            .flatMap { ResourceV1.ResourceSlice($0).spec.devices }
+            .first { $0.name == result.device.ifPresent }
         var times: [WallTime] = []
-        for taint in device?["taints"]?.elements ?? [] where taint["effect"] == "NoExecute" {
-            let limits: [Int64?] = (result["tolerations"]?.elements ?? [])
-                .filter { Toleration.tolerates($0, taint) }.map {
-                    $0["tolerationSeconds"]?.intValue
-                }
+        for taint in device?.taints ?? [] where taint.effect == "NoExecute" {
+            let limits: [Int64?] = result.tolerations
+                .filter { Toleration.tolerates($0.json, taint.json) }.map(\.tolerationSeconds)
             guard !limits.contains(nil) else { continue }
-            let added: WallTime? = taint["timeAdded"]?.stringValue.flatMap(WallTime.init(rfc3339:))
+            let added: WallTime? = taint.timeAdded
             let seconds: Int64? = limits.compactMap { $0 }.min()
             times.append(
                 seconds.map { (added ?? now).adding(seconds: min(max($0, 0), 1 << 32)) } ?? now)

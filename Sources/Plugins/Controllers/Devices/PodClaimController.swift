@@ -31,19 +31,22 @@ struct PodClaimController: Reconciler {
             }
             return
         }
-        if change.new?.spec["resourceClaims"] != nil { dirty.mark(change.reference) }
+        if let pod = change.new, !CoreV1.Pod(pod).spec.resourceClaims.isEmpty {
+            dirty.mark(change.reference)
+        }
         guard !waiting.isEmpty, let old: Object = change.old else { return }
         for use in DeviceClaims.uses(of: old) {
-            let key: ObjectReference = Self.source(of: use, in: old.namespace)
+            guard let key = Self.source(of: use, in: old.namespace) else { continue }
             waiting[key]?.remove(change.reference)
             if waiting[key]?.isEmpty == true { waiting[key] = nil }
         }
     }
 
-    private static func source(of use: DeviceClaims.Use, in namespace: String) -> ObjectReference {
-        ObjectReference(
-            use.claim == nil ? .resourceClaimTemplate : .resourceClaim, namespace: namespace,
-            name: use.claim ?? use.template ?? "")
+    private static func source(of use: DeviceClaims.Use, in namespace: String) -> ObjectReference? {
+        let kind: ResourceKind = use.claim == nil ? .resourceClaimTemplate : .resourceClaim
+        return (use.claim ?? use.template).map {
+            ObjectReference(kind, namespace: namespace, name: $0)
+        }
     }
 
     mutating func reconcile(_ key: ObjectReference, _ context: inout ReconcileContext) -> Plan {
@@ -51,41 +54,43 @@ struct PodClaimController: Reconciler {
         guard let pod: Object = context.view[key], !pod.isBeingDeleted,
             !DeviceClaimController.isDone(pod)
         else { return plan }
-        var statuses: [JSON] = pod.status["resourceClaimStatuses"]?.elements ?? []
+        var statuses = CoreV1.Pod(pod).status.resourceClaimStatuses
         var reserved: Set<String> = []
         for use in DeviceClaims.uses(of: pod) {
-            let source: ObjectReference = Self.source(of: use, in: pod.namespace)
+            guard let source = Self.source(of: use, in: pod.namespace) else { continue }
             let found: Object? = context.view[source]
-            let isLost: Bool = use.template != nil && use.claim != nil && found == nil
-            if isLost || use.claim == nil {
-                guard let name = claim(for: use, of: pod, &plan, &context) else {
-                    let template = ObjectReference(
-                        .resourceClaimTemplate, namespace: pod.namespace, name: use.template ?? "")
+            if let templateName = use.template, use.claim == nil || found == nil {
+                let template = ObjectReference(
+                    .resourceClaimTemplate, namespace: pod.namespace, name: templateName)
+                guard let name = claim(for: use, of: pod, from: template, &plan, &context) else {
                     waiting[template, default: []].insert(key)
                     continue
                 }
-                statuses.removeAll { $0["name"] == .string(use.name) }
-                statuses.append(["name": .string(use.name), "resourceClaimName": .string(name)])
+                var status = CoreV1.PodResourceClaimStatus()
+                status.name = use.name
+                status.resourceClaimName = name
+                statuses.removeAll { $0.name == use.name }
+                statuses.append(status)
                 continue
             }
             if let found, DeviceClaims.isReserved(found, for: pod) { continue }
             waiting[source, default: []].insert(key)
-            guard let found, !pod.podNode.isEmpty, found.status["allocation"] != nil,
+            guard let found, !pod.podNode.isEmpty, DeviceClaims.allocation(of: found).exists,
                 !found.isBeingDeleted, use.template == nil || found.controllerOwner?.uid == pod.uid,
                 DeviceClaims.consumers(of: found).count < DeviceClaims.consumersMax,
                 reserved.insert(found.name).inserted
             else { continue }
             plan.update(found, to: DeviceClaims.reserving(found, for: pod).json)
         }
-        var json: JSON = pod.json
-        if !statuses.isEmpty { json.set(.array(statuses), at: "status", "resourceClaimStatuses") }
-        plan.update(pod, to: json)
+        var changed = CoreV1.Pod(pod)
+        if !statuses.isEmpty { changed.status.resourceClaimStatuses = statuses }
+        plan.update(pod, to: changed.json)
         return plan
     }
 
     /// The name of the claim that is made for an entry; nil if that is not possible now.
     private func claim(
-        for use: DeviceClaims.Use, of pod: Object, _ plan: inout Plan,
+        for use: DeviceClaims.Use, of pod: Object, from source: ObjectReference, _ plan: inout Plan,
         _ context: inout ReconcileContext
     ) -> String? {
         let made: [Object] = context.view.controlled(.resourceClaim, byUID: pod.uid)
@@ -99,23 +104,19 @@ struct PodClaimController: Reconciler {
             plan.record(EventRecord(.warning, "FailedResourceClaimCreation", message, about: pod))
             return nil
         }
-        let name: String = use.template ?? ""
-        guard let template = context.view.object(.resourceClaimTemplate, pod.namespace, name) else {
-            return fail("resource claim template \"\(name)\" not found")
+        guard let stored = context.view[source] else {
+            return fail("resource claim template \"\(source.name)\" not found")
         }
-        var claim = Object(
-            kind: .resourceClaim,
-            json: ["apiVersion": "resource.k8s.io/v1", "kind": "ResourceClaim"]
-        )
-        for key in ["labels", "annotations"] {
-            claim.metadata[key] = template.spec.path("metadata", key)
-        }
+        let template = ResourceV1.ResourceClaimTemplate(stored).spec
+        var claim = ResourceV1.ResourceClaim(ResourceKind.resourceClaim.emptyObject)
+        claim.metadata.labels = template.metadata.labels
+        claim.metadata.annotations = template.metadata.annotations
         var stem: Substring = "\(pod.name)-\(use.name)".prefix(56)
         while stem.last == "." { stem.removeLast() }
-        claim.metadata["generateName"] = .string(stem + "-")
-        claim.setAnnotation(Self.entryAnnotation, use.name)
-        claim.ownerReferences = [OwnerReference(controller: pod)]
-        claim.spec = template.spec["spec"] ?? [:]
+        claim.metadata.generateName = stem + "-"
+        claim.metadata.annotations[Self.entryAnnotation] = use.name
+        claim.metadata.ownerReferences = [.init(OwnerReference(controller: pod).json)]
+        claim.spec = template.spec.ifPresent ?? ResourceV1.ResourceClaimSpec()
         do throws(APIError) {
             let object = try context.make(.resourceClaim, claim.json, namespace: pod.namespace)
             plan.create(object)

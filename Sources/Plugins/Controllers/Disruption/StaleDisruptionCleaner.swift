@@ -3,6 +3,7 @@ import Documents
 import Kinds
 import Objects
 import Reconciling
+import Views
 
 /// Clears `DisruptionTarget` on a pod whose announced deletion never came, so that a Job's
 /// failure policy does not take a later failure for a disruption.
@@ -35,9 +36,10 @@ struct StaleDisruptionCleaner: Reconciler {
 
     /// A node ends a pod without deleting it, and may take its whole grace period.
     private func announcement(_ pod: Object) -> WallTime? {
-        guard let condition: JSON = pod.status.condition(Self.type), pod.podIsActive,
-            condition["status"] == "True", condition["reason"] != "TerminationByKubelet"
+        let condition = CoreV1.Pod(pod).status.conditions.first { $0.type == Self.type }
+        guard let condition, pod.podIsActive, condition.status == "True",
+            condition.reason != "TerminationByKubelet"
         else { return nil }
-        return condition.time("lastTransitionTime")
+        return condition.lastTransitionTime
     }
 }

@@ -31,7 +31,7 @@ struct ZoneShares: Sendable {
             node.label("node-role.kubernetes.io/control-plane") == nil,
             node.label("node-role.kubernetes.io/master") == nil
         {
-            let cpu: Quantity? = node.status.path("allocatable", "cpu")?.stringValue.flatMap {
+            let cpu = CoreV1.Node(node).status.allocatable["cpu"]?.stringValue.flatMap {
                 Quantity($0)
             }
             new = Capacity(

@@ -4,6 +4,7 @@ import Kinds
 import Objects
 import Reconciling
 import Store
+import Views
 
 /// Extends garbage collection and namespace deletion to the objects of aggregated APIs.
 ///
@@ -56,7 +57,10 @@ struct AggregatedCollector: Reconciler {
     ) {
         if change.kind == .apiService { dirty.mark(change.reference) }
         var isUrgent: Bool = false
-        if change.old?.metadata["ownerReferences"] != change.new?.metadata["ownerReferences"] {
+        func owners(_ object: Object?) -> [JSON] {
+            AnyKind(object?.json ?? .null).metadata.ownerReferences.map(\.json)
+        }
+        if owners(change.old) != owners(change.new) {
             isUrgent = noteOwners(change)
         }
         if let old: Object = change.old, !rounds.isEmpty || !awaiting.isEmpty,

@@ -64,6 +64,10 @@ struct AggregatedGraph {
             write.premises = [Ownership.Premise(key: namespace.key, revision: namespace.revision)]
             return write
         }
+        // The other server need not validate references, and half of one shows no owner to be gone.
+        guard !object.owners.contains(where: { $0.name.isEmpty || $0.uid.isEmpty }) else {
+            return nil
+        }
         let owners: Ownership = ownership(object.owners, from: object.namespace)
         guard !owners.dangling.isEmpty || !owners.waiting.isEmpty else { return nil }
         var write: RemoteWrite =

@@ -1,6 +1,7 @@
 import Basics
 import Documents
 import Objects
+import Views
 
 /// The metadata of an object that another server stores.
 struct RemoteObject: Sendable {
@@ -12,14 +13,14 @@ struct RemoteObject: Sendable {
     let finalizers: [String]
     let owners: [OwnerReference]
 
-    init(_ metadata: JSON, path: String) {
+    init(_ metadata: MetaV1.ObjectMeta, path: String) {
         self.path = path
-        namespace = metadata["namespace"]?.stringValue ?? ""
-        uid = metadata["uid"]?.stringValue ?? ""
-        revision = metadata["resourceVersion"]?.stringValue ?? ""
-        isBeingDeleted = metadata["deletionTimestamp"]?.stringValue != nil
-        finalizers = (metadata["finalizers"]?.elements ?? []).compactMap(\.stringValue)
-        owners = (metadata["ownerReferences"]?.elements ?? []).map { OwnerReference($0) }
+        namespace = metadata.namespace
+        uid = metadata.uid
+        revision = metadata.resourceVersion
+        isBeingDeleted = metadata.deletionTimestamp != nil
+        finalizers = metadata.finalizers
+        owners = metadata.ownerReferences.map { OwnerReference($0.json) }
     }
 
     var orphansDependents: Bool {

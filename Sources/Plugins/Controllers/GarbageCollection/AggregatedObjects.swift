@@ -3,6 +3,7 @@ import Documents
 import Kinds
 import Objects
 import Reconciling
+import Views
 
 /// The latest inventory of each aggregated API. The `AggregatedCollector` fills it, and deletions
 /// of owners and namespaces wait on it.
@@ -23,10 +24,9 @@ final class AggregatedObjects: Sendable {
 
     /// The `GROUP/VERSION` of an APIService whose server may store objects.
     static func apiVersion(of service: Object) -> String? {
-        guard service.spec["service"]?.objectValue != nil,
-            let group: String = service.spec["group"]?.stringValue,
-            let version: String = service.spec["version"]?.stringValue,
-            !group.hasSuffix("metrics.k8s.io")
+        let spec = APIRegistrationV1.APIService(service).spec
+        guard spec.service.exists, let group = spec.group.ifPresent,
+            let version = spec.version.ifPresent, !group.hasSuffix("metrics.k8s.io")
         else { return nil }
         return "\(group)/\(version)"
     }
@@ -51,8 +51,9 @@ final class AggregatedObjects: Sendable {
     /// Why the objects of an API cannot be listed now; nil if no failure is known.
     func outage(of apiVersion: String, in view: ClusterView) -> String? {
         let service: Object? = view.all(.apiService).first { Self.apiVersion(of: $0) == apiVersion }
-        if let status: JSON = service?.status, !status.conditionIsTrue("Available") {
-            return status.condition("Available")?["message"]?.stringValue ?? "not available"
+        if let service, !service.status.conditionIsTrue("Available") {
+            let conditions = APIRegistrationV1.APIService(service).status.conditions
+            return conditions.first { $0.type == "Available" }?.message.ifPresent ?? "not available"
         }
         return inventories[apiVersion].flatMap { $0.failures > 0 ? $0.problem : nil }
     }

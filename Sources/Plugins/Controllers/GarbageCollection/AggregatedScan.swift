@@ -2,6 +2,7 @@ import Basics
 import Documents
 import Objects
 import Store
+import Views
 
 /// A write to an aggregated object, which has preconditions on its UID and resource version.
 struct RemoteWrite: Sendable, Equatable {
@@ -81,31 +82,24 @@ struct AggregatedScan: Sendable {
         var inventory = AggregatedInventory()
         let base: String = "/apis/" + apiVersion
         var pages: Int = 0
-        for entry in try await get(base, isList: false)["resources"]?.elements ?? [] {
-            let verbs: [JSON] = entry["verbs"]?.elements ?? []
-            guard let plural: String = entry["name"]?.stringValue, !plural.contains("/"),
-                let kind: String = entry["kind"]?.stringValue, verbs.contains("list"),
-                verbs.contains("delete")
+        for entry in MetaV1.APIResourceList(try await get(base, isList: false)).resources {
+            let verbs: [JSON] = entry.verbs?.elements ?? []
+            guard let plural = entry.name.ifPresent, !plural.contains("/"),
+                let kind = entry.kind.ifPresent, verbs.contains("list"), verbs.contains("delete")
             else { continue }
             let resource = AggregatedInventory.Resource(
-                base: base, plural: plural, isNamespaced: entry["namespaced"] == true)
+                base: base, plural: plural, isNamespaced: entry.namespaced)
             inventory.resources[kind] = resource
             var token: String = ""
             repeat {
                 let rest: String = token.isEmpty ? "" : "&continue=" + PercentCoding.encode(token)
-                let page: JSON = try await get(
-                    "\(resource.listPath)?limit=\(Self.pageSize)\(rest)", isList: true)
-                for item in page["items"]?.elements ?? [] {
-                    let metadata: JSON = item["metadata"] ?? [:]
-                    guard let name: String = metadata["name"]?.stringValue, !name.isEmpty else {
-                        continue
-                    }
-                    let namespace: String = metadata["namespace"]?.stringValue ?? ""
-                    inventory.add(
-                        RemoteObject(
-                            metadata, path: resource.path(namespace: namespace, name: name)))
+                let target = "\(resource.listPath)?limit=\(Self.pageSize)\(rest)"
+                let page = MetaV1.PartialObjectMetadataList(try await get(target, isList: true))
+                for metadata in page.items.map(\.metadata) where !metadata.name.isEmpty {
+                    let path = resource.path(namespace: metadata.namespace, name: metadata.name)
+                    inventory.add(RemoteObject(metadata, path: path))
                 }
-                token = page.path("metadata", "continue")?.stringValue ?? ""
+                token = page.metadata.continue
                 if !token.isEmpty { pages += 1 }
                 guard pages <= Self.pagesMax, inventory.objects.count <= Self.objectsMax else {
                     throw AggregatedFailure("there are more than \(Self.objectsMax)")
@@ -151,9 +145,9 @@ struct AggregatedScan: Sendable {
     /// A 404 that does not name the object may come from a proxy, or a server that is starting.
     private static func isGone(_ place: OwnerPlace, _ response: (status: Int, body: JSON)) -> Bool {
         if response.status == 404 {
-            return response.body.path("details", "name")?.stringValue == place.name
+            return MetaV1.Status(response.body).details.name.ifPresent == place.name
         }
-        guard response.status == 200, let uid = response.body.path("metadata", "uid")?.stringValue
+        guard response.status == 200, let uid = AnyKind(response.body).metadata.uid.ifPresent
         else { return false }
         return uid != place.uid
     }

@@ -88,6 +88,7 @@ struct BootstrapTokenController: Reconciler {
         let authority: String = Base64.encode(authorityPEM.utf8)
         if old.contains(authority) { return old }
         let parsed: JSON? = try? YAML.parse(Bytes(old.utf8))
+        // Untyped: a kubeconfig is not an object.
         let chosen: JSON? = parsed?["clusters"]?.elements.first?.path("cluster", "server")
         return """
             apiVersion: v1

@@ -97,7 +97,7 @@ struct CertificateController: Reconciler {
         // A token for new kubelets must not take over the node of one of Martlet's agents.
         let node: Object? = UserInfo(name: parsed.commonName, groups: parsed.organizations).nodeName
             .flatMap { view.object(.node, "", $0) }
-        let version: String? = node?.status.path("nodeInfo", "kubeletVersion")?.stringValue
+        let version: String? = node.map { CoreV1.Node($0).status.nodeInfo.kubeletVersion }
         if version?.hasSuffix("+martlet") != true,
             let reason = policy.reason(allowing: user, access)
         {

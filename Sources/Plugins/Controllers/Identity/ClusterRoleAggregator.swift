@@ -14,7 +14,7 @@ package struct ClusterRoleAggregator: Reconciler {
 
         init?(_ role: Object) {
             guard let rule = RBACV1.ClusterRole(role).aggregationRule.ifPresent else { return nil }
-            labels = role.metadata["labels"]
+            labels = RBACV1.ClusterRole(role).metadata.storedLabels
             selectors = rule.clusterRoleSelectors.map { LabelSelector(stored: $0.json) }
         }
 
@@ -38,7 +38,7 @@ package struct ClusterRoleAggregator: Reconciler {
         aggregates[changed] = change.new.flatMap { Aggregate($0) }
         var marked: Set<String> = aggregates[changed] == nil ? [] : [changed]
         var pending: [JSON?] = [change.old, change.new].compactMap { $0 }
-            .map { $0.metadata["labels"] }
+            .map { RBACV1.ClusterRole($0).metadata.storedLabels }
         while let labels: JSON? = pending.popLast() {
             for (name, aggregate) in aggregates
             where aggregate.selects(labels) && marked.insert(name).inserted {

@@ -54,13 +54,13 @@ struct TokenSecretController: Reconciler {
             let text = String(decoding: (try? Base64.decode(token).get()) ?? [], as: UTF8.self)
             guard tokenKey.hasSigned(text) else { return plan }
             let authority: String = Base64.encode(authorityPEM.utf8)
-            if let uid = object.annotation(Self.uidKey), uid != account?.uid {
+            if let uid = object.annotation(Self.uidKey)?.ifPresent, uid != account?.uid {
                 plan.delete(object, now: context.now)
                 if account == nil {
                     plan.requireAbsent(
                         ObjectReference(.serviceAccount, namespace: key.namespace, name: name))
                 }
-            } else if secret.data["ca.crt"] != authority, object.json["immutable"] != true {
+            } else if secret.data["ca.crt"] != authority, secret.immutable != true {
                 secret.data["ca.crt"] = authority
                 plan.update(object, to: secret.json)
             }

@@ -124,7 +124,7 @@ struct CronJobController: Reconciler {
     {
         guard let limit else { return }
         var finished: [Object] = jobs.filter { $0.jobResult?.type == type && !$0.isBeingDeleted }
-        func start(_ job: Object) -> Int64 { job.status.time("startTime")?.seconds ?? .max }
+        func start(_ job: Object) -> Int64 { BatchV1.Job(job).status.startTime?.seconds ?? .max }
         finished.sort { start($0) < start($1) }
         for job in finished.dropLast(Int(clamping: max(0, limit))) { work.delete(job) }
     }

@@ -40,8 +40,8 @@ extension Object {
     /// When the last container exited, or the closest known time before that.
     var podFinishTime: WallTime {
         let exits: [WallTime] = podContainerStatuses.compactMap { $0.state.terminated.finishedAt }
-        let unready: WallTime? =
-            podIsReady ? nil : status.condition("Ready")?.time("lastTransitionTime")
+        let ready = CoreV1.Pod(self).status.conditions.first { $0.type == "Ready" }
+        let unready: WallTime? = podIsReady ? nil : ready?.lastTransitionTime
         let grace: Int64 = max(0, deletionGracePeriodSeconds ?? 0)
         return exits.max() ?? unready ?? deletionTimestamp?.adding(seconds: -grace)
             ?? creationTimestamp ?? WallTime(seconds: 0)

@@ -4,6 +4,7 @@ import Kinds
 package import ObjectCache
 package import Objects
 package import Reconciling
+import Views
 
 /// Keeps an IPAddress object for each cluster IP. The allocator relies on the Services themselves.
 package struct IPAddressController: Reconciler {
@@ -36,23 +37,25 @@ package struct IPAddressController: Reconciler {
         let label: (key: String, value: String) = ResourceKind.clusterIPLabel
         let service: Object? = context.view.all(.service, index: Self.byAddress, key: key.name)
             .first
-        let parent: JSON? = service.map {
-            ["resource": "services", "namespace": .string($0.namespace), "name": .string($0.name)]
-        }
         if let old = context.view[key] {
-            let isRight: Bool = ["resource", "namespace", "name"].allSatisfy {
-                old.spec["parentRef"]?[$0] == parent?[$0]
-            }
+            let parent = NetworkingV1.IPAddress(old).spec.parentRef
+            let isRight: Bool =
+                parent.resource == "services" && parent.namespace == service?.namespace
+                && parent.name == service?.name
             // The parent is immutable, so a reused address gets a new object.
             if !isRight, old.label(label.key) == label.value { plan.delete(old, now: context.now) }
             return plan
         }
-        guard let service, let parent, let address = IPAddress(key.name) else { return plan }
+        guard let service, let address = IPAddress(key.name) else { return plan }
+        var parent = NetworkingV1.ParentReference()
+        parent.resource = "services"
+        parent.namespace = service.namespace
+        parent.name = service.name
         var labels: JSON = ["ipaddress.kubernetes.io/ip-family": .string(address.family.rawValue)]
         labels[label.key] = .string(label.value)
         var json: JSON = ResourceKind.ipAddress.emptyObject
         json["metadata"] = ["name": .string(key.name), "labels": labels]
-        json["spec"] = ["parentRef": parent]
+        json["spec"] = ["parentRef": parent.json]
         do throws(APIError) {
             plan.create(try context.make(.ipAddress, json, namespace: ""))
             plan.require(service)

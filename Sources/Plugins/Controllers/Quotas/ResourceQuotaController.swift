@@ -5,6 +5,7 @@ import ObjectCache
 public import Objects
 import Pipeline
 public import Reconciling
+import Views
 
 /// Recounts `status.used` of ResourceQuotas. Admission adds usage; this releases it.
 ///
@@ -26,7 +27,8 @@ public struct ResourceQuotaController: Reconciler {
         if change.kind == .resourceQuota { dirty.mark(change.reference) }
         if change.kind == .customResourceDefinition {
             let name: String = "count/" + change.reference.name
-            for quota in view.all(.resourceQuota) where quota.spec["hard"]?[name] != nil {
+            for quota in view.all(.resourceQuota)
+            where CoreV1.ResourceQuota(quota).spec.hard[name] != nil {
                 dirty.mark(quota)
             }
         }

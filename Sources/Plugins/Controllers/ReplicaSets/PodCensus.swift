@@ -1,6 +1,7 @@
 import Basics
 import Documents
 import Objects
+import Views
 
 /// Counts of one controller's pods. Its size does not depend on the number of equal replicas.
 struct PodCensus {
@@ -14,7 +15,7 @@ struct PodCensus {
 
         init(_ pod: Object) {
             let hasEnded: Bool = pod.podHasEnded
-            labels = pod.metadata["labels"]
+            labels = CoreV1.Pod(pod).metadata.storedLabels
             isTerminating = !hasEnded && pod.isBeingDeleted
             isActive = !hasEnded && !isTerminating
             isReady = isActive && pod.podIsReady

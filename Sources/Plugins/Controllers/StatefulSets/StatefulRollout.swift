@@ -51,7 +51,8 @@ struct StatefulRollout {
         }
         // The first ordinal of an ordered set that holds up those after it.
         let turn: Int64? =
-            isOrdered ? members.ordinals.first { !available.contains(pods[$0]?.uid ?? "") } : nil
+            isOrdered
+            ? members.ordinals.first { (pods[$0]?.uid).map(available.contains) != true } : nil
         // A claim must name its pod as the owner before that pod is deleted, but not while the
         // scale-down cannot begin.
         let reached = ascending.filter { turn == nil || members.ordinals.contains($0.key) }

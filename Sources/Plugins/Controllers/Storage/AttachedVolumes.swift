@@ -4,6 +4,7 @@ import Kinds
 import ObjectCache
 import Objects
 import Reconciling
+import Views
 
 /// Lists the attached CSI volumes in a Node's `status.volumesAttached`, for which a kubelet waits.
 struct AttachedVolumes: Reconciler {
@@ -24,30 +25,34 @@ struct AttachedVolumes: Reconciler {
             return dirty.mark(ObjectReference(.node, namespace: "", name: change.latest.podNode))
         }
         guard change.kind == .node, let node: Object = change.new else { return }
-        let listed: JSON? = node.status["volumesAttached"]
+        func listed(_ node: Object?) -> [JSON] {
+            CoreV1.Node(node?.json ?? .null).status.volumesAttached.map(\.json)
+        }
         let isNew: Bool = change.old?.uid != node.uid && view.count(.volumeAttachment) > 0
-        if isNew || listed != change.old?.status["volumesAttached"] { dirty.mark(node) }
+        if isNew || listed(node) != listed(change.old) { dirty.mark(node) }
     }
 
     func reconcile(_ key: ObjectReference, _ context: inout ReconcileContext) -> Plan {
         var plan = Plan()
         guard let node: Object = context.view[key] else { return plan }
-        var listed: [JSON] = (node.status["volumesAttached"]?.elements ?? []).filter {
-            $0["name"]?.stringValue?.hasPrefix("kubernetes.io/csi/") != true
+        var changed = CoreV1.Node(node)
+        var listed = changed.status.volumesAttached.filter {
+            !$0.name.hasPrefix("kubernetes.io/csi/")
         }
         for attachment in context.view.all(
             .volumeAttachment, index: VolumeRules.attachmentsByNode, key: node.name)
-        where attachment.status["attached"] == true && !attachment.isBeingDeleted {
-            let name: String = VolumeAttacher.volumeName(of: attachment)
-            guard
+        where StorageV1.VolumeAttachment(attachment).status.attached && !attachment.isBeingDeleted {
+            guard let name = VolumeAttacher.volumeName(of: attachment),
                 let volume = context.view.object(.persistentVolume, "", name).flatMap(
                     CSIVolume.init)
             else { continue }
-            listed.append(["name": .string(volume.uniqueName), "devicePath": ""])
+            var entry = CoreV1.AttachedVolume()
+            entry.name = volume.uniqueName
+            entry.devicePath = ""
+            listed.append(entry)
         }
-        var json: JSON = node.json
-        json.set(listed.isEmpty ? nil : .array(listed), at: "status", "volumesAttached")
-        plan.update(node, to: json)
+        changed.status.volumesAttached = listed
+        plan.update(node, to: changed.json)
         return plan
     }
 }

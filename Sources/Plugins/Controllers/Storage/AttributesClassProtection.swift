@@ -23,12 +23,12 @@ struct AttributesClassProtection: Reconciler {
     /// A volume has the same field in its spec as a claim, and none of those in the status.
     private static func classes(of object: Object) -> [String] {
         let claim = CoreV1.PersistentVolumeClaim(object)
-        let names: Set<String> = [
-            claim.spec.volumeAttributesClassName ?? "",
-            claim.status.currentVolumeAttributesClassName ?? "",
+        let names: Set<String?> = [
+            claim.spec.volumeAttributesClassName,
+            claim.status.currentVolumeAttributesClassName,
             claim.status.modifyVolumeStatus.targetVolumeAttributesClassName,
         ]
-        return names.filter { !$0.isEmpty }.sorted()
+        return names.compactMap { $0?.ifPresent }.sorted()
     }
 
     func observe(

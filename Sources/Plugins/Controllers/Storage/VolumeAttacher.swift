@@ -16,7 +16,9 @@ struct VolumeAttacher: Reconciler {
     private static let byUniqueName: ObjectIndex = ObjectIndex { cached in
         cached.object.flatMap(CSIVolume.init).map { [$0.uniqueName] } ?? []
     }
-    static let byVolume: ObjectIndex = ObjectIndex { $0.object.map { [volumeName(of: $0)] } ?? [] }
+    static let byVolume: ObjectIndex = ObjectIndex { cached in
+        cached.object.flatMap(volumeName).map { [$0] } ?? []
+    }
 
     let component: String = "attachdetach-controller"
     /// Since when attachments have waited for an unmount, by volume and node.
@@ -33,8 +35,8 @@ struct VolumeAttacher: Reconciler {
         [.pod, .node, .persistentVolume, .persistentVolumeClaim, .volumeAttachment, .csiDriver]
     }
 
-    static func volumeName(of attachment: Object) -> String {
-        attachment.spec.path("source", "persistentVolumeName")?.stringValue ?? ""
+    static func volumeName(of attachment: Object) -> String? {
+        StorageV1.VolumeAttachment(attachment).spec.source.persistentVolumeName
     }
 
     func observe(
@@ -61,7 +63,7 @@ struct VolumeAttacher: Reconciler {
                 .persistentVolume, index: VolumeRules.volumeIndex,
                 key: "\(object.namespace)/\(name)")
         }
-        for name in attachments.map(Self.volumeName) {
+        for name in attachments.compactMap(Self.volumeName) {
             if let volume = view.object(.persistentVolume, "", name) { volumes.append(volume) }
         }
         for volume in volumes.compactMap(CSIVolume.init) {
@@ -110,14 +112,13 @@ struct VolumeAttacher: Reconciler {
     private func users(of volumes: [Object], _ identity: CSIVolume, _ view: ClusterView)
         -> [(pod: Object, volume: Object)]
     {
-        guard view.object(.csiDriver, "", identity.driver)?.spec["attachRequired"] != false else {
-            return []
-        }
+        let driver = view.object(.csiDriver, "", identity.driver).map { StorageV1.CSIDriver($0) }
+        guard driver?.spec.attachRequired != false else { return [] }
         var result: [(pod: Object, volume: Object)] = []
         for volume in volumes {
             let holder: CoreV1.ObjectReference = CoreV1.PersistentVolume(volume).spec.claimRef
             guard let claim = view.object(.persistentVolumeClaim, holder.namespace, holder.name),
-                claim.uid == holder.uid,
+                claim.hasUID(holder.uid),
                 CoreV1.PersistentVolumeClaim(claim).spec.volumeName == volume.name
             else { continue }
             for pod in ClaimProtection.users(of: claim, in: view)

@@ -60,11 +60,11 @@ struct VolumeLifecycle: Reconciler {
         var volume = CoreV1.PersistentVolume(object)
         let holder: CoreV1.ObjectReference = volume.spec.claimRef
         let claim = context.view.object(.persistentVolumeClaim, holder.namespace, holder.name)
-        let chosen: String = claim.map { CoreV1.PersistentVolumeClaim($0).spec.volumeName } ?? ""
+        let chosen = claim.flatMap { CoreV1.PersistentVolumeClaim($0).spec.volumeName.ifPresent }
         let isDisposable: Bool =
             object.annotation(Self.provisionedBy) != nil
             && volume.spec.persistentVolumeReclaimPolicy == "Delete"
-        let isSpare: Bool = !chosen.isEmpty && chosen != object.name
+        let isSpare: Bool = chosen != nil && chosen != object.name
         if holder.uid.isEmpty {
             volume.enter("Available")
         } else if claim?.uid != holder.uid || (isSpare && isDisposable)
@@ -96,10 +96,10 @@ struct VolumeLifecycle: Reconciler {
             volume.metadata.annotations[Self.use] = "used"
         }
         // The agent has to see the volume to delete its directory, and then takes the finalizer.
-        let node: String = object.annotation(VolumeRules.selectedNode) ?? ""
+        let node: String? = object.annotation(VolumeRules.selectedNode)
         let awaitsAgent: Bool =
             isLocal && isDisposable && volume.status.phase == "Released"
-            && context.view.object(.node, "", node) != nil
+            && node.flatMap { context.view.object(.node, "", $0) } != nil
         volume.metadata.protect(
             with: "kubernetes.io/pv-protection", isInUse: isBound || awaitsAgent)
         plan.update(object, to: volume.json)
@@ -110,7 +110,7 @@ struct VolumeLifecycle: Reconciler {
         _ volume: CoreV1.PersistentVolume
     ) -> (reason: String, message: String)? {
         let hasDeleter: Bool =
-            volume.metadata.annotations[Self.provisionedBy] != nil || volume.spec.json["csi"] != nil
+            volume.metadata.annotations[Self.provisionedBy] != nil || volume.spec.csi.exists
         switch volume.spec.persistentVolumeReclaimPolicy {
         case "Recycle":
             return ("VolumeFailedRecycle", "The Recycle policy is not supported; the data is kept")

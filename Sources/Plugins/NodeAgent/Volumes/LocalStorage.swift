@@ -72,7 +72,7 @@ package struct LocalStorage: Sendable {
         guard !name.isEmpty else { throw failure(claim, "is not bound") }
         let volume: Object = try await access.require(.persistentVolume, namespace: "", name: name)
         let spec: CoreV1.PersistentVolumeSpec = CoreV1.PersistentVolume(volume).spec
-        guard spec.claimRef.uid == claim.uid else { throw failure(claim, "is not bound") }
+        guard claim.hasUID(spec.claimRef.uid) else { throw failure(claim, "is not bound") }
         let isBlock: Bool = spec.volumeMode == "Block"
         for container in CoreV1.Pod(pod).spec.containersOfAllTypes {
             let wrong: [String] =
@@ -81,7 +81,7 @@ package struct LocalStorage: Sendable {
             let (mode, list) = isBlock ? ("Block", "volumeMounts") : ("Filesystem", "volumeDevices")
             throw failure(volume, "has volumeMode \(mode), but is specified in \(list)")
         }
-        let affinity = NodeAffinity(selector: volume.spec.path("nodeAffinity", "required"))
+        let affinity = NodeAffinity(selector: spec.nodeAffinity.required.json)
         if checksAffinity, !affinity.matchesEverything, !spec.csi.exists,
             Self.provisionedNode(volume) == nil
         {

@@ -148,7 +148,7 @@ package final class VolumeReclaimer: Sendable {
                 guard let path = try folder.directory(of: volume) else {
                     return "is outside \(folder.path)"
                 }
-                if kept.contains(try Files.resolvedIfPresent(path) ?? "") {
+                if let resolved = try Files.resolvedIfPresent(path), kept.contains(resolved) {
                     return "belongs to another volume"
                 }
                 try folder.trash.add(path, at: WallTime.now().seconds)

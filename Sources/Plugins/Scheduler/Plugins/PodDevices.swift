@@ -4,6 +4,7 @@ import Kinds
 import Objects
 import PodRules
 import Reconciling
+import Views
 
 /// The DynamicResources plugin for the ResourceClaims of one pod, during one attempt.
 ///
@@ -68,17 +69,17 @@ final class PodDevices: Sendable {
         for claim in named {
             if claims.contains(where: { $0.name == claim.name }) { continue }
             claims.append(claim)
-            let listed: [JSON] = claim.spec.path("devices", "requests")?.elements ?? []
+            let listed = ResourceV1.ResourceClaim(claim).spec.devices.requests.map(\.json)
             guard max(claims.count, requests.count + listed.count) <= DeviceAllocator.devicesMax
             else { throw .final("the pod has over \(DeviceAllocator.devicesMax) device requests") }
-            for request in listed where claim.status["allocation"] == nil {
+            for request in listed where !DeviceClaims.allocation(of: claim).exists {
                 requests.append(try DeviceRequest(request, of: claim, selectors, round.view))
             }
         }
         (self.pod, self.claims, self.requests) = (pod, claims, requests)
         (view, promised, self.resources) = (round.view, round.allocated, resources)
         reach = claims.map {
-            ($0.name, NodeAffinity(selector: $0.status.path("allocation", "nodeSelector")))
+            ($0.name, NodeAffinity(selector: DeviceClaims.allocation(of: $0).nodeSelector.json))
         }
     }
 
@@ -208,7 +209,7 @@ final class PodDevices: Sendable {
         var progress: Progress = .ready
         for claim in claims {
             var changed: Object = DeviceClaims.reserving(claim, for: pod)
-            if claim.status["allocation"] == nil {
+            if !DeviceClaims.allocation(of: claim).exists {
                 let allocation = DeviceAllocation(
                     claim: claim, choices: choices.filter { $0.claim == claim.name })
                 changed.status["allocation"] = allocation.json(
@@ -218,8 +219,7 @@ final class PodDevices: Sendable {
                 }
                 round.allocated += DeviceClaims.results(of: changed)
             } else if Self.lacksBindingCondition(claim) {
-                let since: JSON? = claim.status.path("allocation", "allocationTimestamp")
-                let limit: WallTime? = since?.stringValue.flatMap(WallTime.init(rfc3339:))?
+                let limit: WallTime? = DeviceClaims.allocation(of: claim).allocationTimestamp?
                     .adding(seconds: Self.bindingSeconds)
                 let isOver: Bool =
                     Self.hasFailedToBind(claim) || limit.map { $0 <= round.now } == true
@@ -234,7 +234,8 @@ final class PodDevices: Sendable {
             round.taken.insert(ObjectReference(claim))
             progress = .waiting(claim: claim.name, until: nil)
         }
-        guard pod.status["extendedResourceClaimStatus"] != draft.status else { return progress }
+        let shown = CoreV1.Pod(pod).status.extendedResourceClaimStatus.ifPresent
+        guard shown?.json != draft.status else { return progress }
         var changed: Object = pod
         changed.status["extendedResourceClaimStatus"] = draft.status
         round.plan.update(pod, to: changed.json)
@@ -261,7 +262,7 @@ final class PodDevices: Sendable {
         let obstacles: Set<String> = findings.withLock { $0.obstacles }
         guard let claim = claims.first(where: { obstacles.contains($0.name) && mayDeallocate($0) })
         else { return false }
-        if claim.name == extended?.name, claim.status["allocation"] == nil {
+        if claim.name == extended?.name, !DeviceClaims.allocation(of: claim).exists {
             round.plan.delete(claim, now: round.now)
         } else {
             round.plan.update(claim, to: DeviceClaims.deallocating(claim).json)
@@ -271,31 +272,31 @@ final class PodDevices: Sendable {
     }
 
     private func mayDeallocate(_ claim: Object) -> Bool {
-        DeviceClaims.consumers(of: claim).allSatisfy { $0["uid"] == .string(pod.uid) }
+        DeviceClaims.consumers(of: claim).allSatisfy { pod.hasUID($0.uid) }
     }
 
     /// The conditions that a driver has set to true for an allocated device.
-    private static func conditions(of result: JSON, in claim: Object) -> [JSON] {
-        let status: JSON? = claim.status["devices"]?.elements.first {
-            DeviceClaims.device(of: $0) == DeviceClaims.device(of: result)
-                && $0["shareID"] == result["shareID"]
+    private static func conditions(
+        of result: ResourceV1.DeviceRequestAllocationResult, in claim: Object
+    ) -> [String] {
+        let status = ResourceV1.ResourceClaim(claim).status.devices.first {
+            DeviceClaims.device(of: $0.json) == DeviceClaims.device(of: result.json)
+                && $0.shareID == result.shareID
         }
-        let all: [JSON] = status?["conditions"]?.elements ?? []
-        return all.filter { $0["status"] == "True" }.compactMap { $0["type"] }
+        return status?.conditions.filter { $0.status == "True" }.map(\.type) ?? []
     }
 
     private static func lacksBindingCondition(_ claim: Object) -> Bool {
         hasFailedToBind(claim)
-            || DeviceClaims.results(of: claim).contains { result in
-                let needed: [JSON] = result["bindingConditions"]?.elements ?? []
-                return !needed.allSatisfy(conditions(of: result, in: claim).contains)
+            || DeviceClaims.allocation(of: claim).devices.results.contains { result in
+                !result.bindingConditions.allSatisfy(conditions(of: result, in: claim).contains)
             }
     }
 
     private static func hasFailedToBind(_ claim: Object) -> Bool {
-        DeviceClaims.results(of: claim).contains { result in
-            let fatal: [JSON] = result["bindingFailureConditions"]?.elements ?? []
-            return fatal.contains(where: conditions(of: result, in: claim).contains)
+        DeviceClaims.allocation(of: claim).devices.results.contains { result in
+            conditions(of: result, in: claim).contains(
+                where: result.bindingFailureConditions.contains)
         }
     }
 }

@@ -46,8 +46,8 @@ final class MoveClient {
     }
 
     func list(_ kind: ResourceKind, in namespace: String = "") throws -> [Object] {
-        try call("GET", Self.path(kind, namespace))["items"]?.elements.map { Self.object(kind, $0) }
-            ?? []
+        MetaV1.PartialObjectMetadataList(try call("GET", Self.path(kind, namespace)))
+            .items.map { Self.object(kind, $0.json) }
     }
 
     /// Takes the volumes, also from a move that holds them, which then cannot commit.
@@ -130,8 +130,7 @@ final class MoveClient {
     }
 
     private static func object(_ kind: ResourceKind, _ json: JSON) -> Object {
-        let version = json.path("metadata", "resourceVersion")?.stringValue
-        return Object(kind: kind, json: json, revision: version.flatMap { Int64($0) } ?? 0)
+        Object(kind: kind, json: json, revision: Int64(AnyKind(json).metadata.resourceVersion) ?? 0)
     }
 
     private static func path(_ kind: ResourceKind, _ namespace: String) -> String {

@@ -75,6 +75,7 @@ package struct MovePlan {
     /// The pod as its author would create it again.
     static func successor(of pod: Object) -> Object {
         var new = Object(kind: .pod, json: ["apiVersion": "v1", "kind": "Pod", "metadata": [:]])
+        // Untyped: these fields are copied as they are spelled.
         for key in ["name", "namespace", "labels", "annotations", "ownerReferences"] {
             new.metadata[key] = pod.metadata[key]
         }
@@ -101,7 +102,7 @@ package struct MovePlan {
         for pod in pods where !pod.isBeingDeleted {
             let owner = pod.controllerOwner.flatMap { view.object(uid: $0.uid) }
             let pinned =
-                owner?.spec.path("template", "spec", "nodeName")?.stringValue
+                owner.flatMap { AppsV1.ReplicaSet($0).spec.template.spec.nodeName.ifPresent }
                 ?? (owner == nil && pod.namesItsNode ? CoreV1.Pod(pod).spec.nodeName : nil)
             if let pinned, !pinned.isEmpty, pinned != target {
                 throw CommandError(

@@ -9,6 +9,7 @@ import Objects
 package import Settings
 import Store
 import Supervisor
+import Views
 
 /// Lays out a cluster of simulated nodes with another cluster's objects, new keys, and no way to
 /// call that cluster's webhooks or aggregated APIs.
@@ -118,20 +119,20 @@ package struct ClusterFork {
         case .event?: return nil
         case .mutatingWebhookConfiguration?, .validatingWebhookConfiguration?:
             return omit("admission webhook configurations")
-        case .apiService? where json.path("spec", "service") != nil: return omit("aggregated APIs")
+        case .apiService? where APIRegistrationV1.APIService(json).spec.service.exists:
+            return omit("aggregated APIs")
         case .customResourceDefinition?
-        where json.path("spec", "conversion", "strategy") == "Webhook":
+        where APIExtensionsV1.CustomResourceDefinition(json).spec.conversion.strategy == "Webhook":
             _ = omit("conversion webhooks")
             json.set(["strategy": "None"], at: "spec", "conversion")
-        case .secret? where json["type"] == "bootstrap.kubernetes.io/token":
+        case .secret? where CoreV1.Secret(json).type == "bootstrap.kubernetes.io/token":
             return omit("bootstrap tokens")
         // The token controller signs a new one.
-        case .secret? where json["type"] == "kubernetes.io/service-account-token":
+        case .secret? where CoreV1.Secret(json).type == "kubernetes.io/service-account-token":
             json["data"] = nil
         case .node?:
-            let conditions: [JSON] = json.path("status", "conditions")?.elements ?? []
-            let isReady: Bool = conditions.contains {
-                $0["type"] == "Ready" && $0["status"] == "True"
+            let isReady: Bool = CoreV1.Node(json).status.conditions.contains {
+                $0.type == "Ready" && $0.status == "True"
             }
             json.set(isReady ? "true" : nil, at: "metadata", "annotations", nodeAnnotation)
             // Nothing may lead the API server to a real kubelet.

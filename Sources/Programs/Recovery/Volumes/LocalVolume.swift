@@ -3,6 +3,7 @@ import Glibc
 import Host
 import Rewinding
 import Settings
+import Views
 
 /// A PersistentVolume whose data lies in a node's data directory.
 struct LocalVolume {
@@ -19,20 +20,20 @@ struct LocalVolume {
     let origins: [VolumePlace]
 
     init?(_ json: JSON) {
-        guard let name = json.path("metadata", "name")?.stringValue,
-            let annotations = json.path("metadata", "annotations"),
+        let volume = CoreV1.PersistentVolume(json)
+        let annotations = volume.metadata.annotations
+        guard let name = volume.metadata.name.ifPresent,
             annotations["pv.kubernetes.io/provisioned-by"] == "martlet.io/local-path",
-            let node = annotations["volume.kubernetes.io/selected-node"]?.stringValue
+            let node = annotations["volume.kubernetes.io/selected-node"]
         else { return nil }
         self.name = name
         self.node = node
-        path = json.path("spec", "local", "path")?.stringValue ?? ""
-        let parts: [String] = ["namespace", "name"].compactMap {
-            json.path("spec", "claimRef", $0)?.stringValue
-        }
+        path = volume.spec.local.path
+        let holder = volume.spec.claimRef
+        let parts: [String] = [holder.namespace, holder.name].compactMap(\.ifPresent)
         claim = parts.isEmpty ? name : parts.joined(separator: "/")
         isUnused = annotations["martlet.io/volume-use"] == "unused"
-        isRetained = json.path("spec", "persistentVolumeReclaimPolicy") == "Retain"
+        isRetained = volume.spec.persistentVolumeReclaimPolicy == "Retain"
         origins = NewVolume.origins(of: json).map { VolumePlace(node: $0.node, name: $0.name) }
     }
 

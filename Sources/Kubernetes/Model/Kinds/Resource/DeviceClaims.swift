@@ -1,5 +1,6 @@
 public import Documents
 public import Objects
+public import Views
 
 /// How pods and ResourceClaims relate. The controllers, the scheduler and the nodes must agree.
 public enum DeviceClaims {
@@ -20,57 +21,66 @@ public enum DeviceClaims {
 
     /// The name of the claim for the pod's extended resources, if the scheduler has made one.
     public static func extendedClaim(of pod: Object) -> String? {
-        pod.status.path("extendedResourceClaimStatus", "resourceClaimName")?.stringValue
+        CoreV1.Pod(pod).status.extendedResourceClaimStatus.resourceClaimName.ifPresent
     }
 
     /// Which container gets which request of that claim, for which resource.
     public static func extendedRequests(of pod: Object) -> [JSON] {
-        pod.status.path("extendedResourceClaimStatus", "requestMappings")?.elements ?? []
+        CoreV1.Pod(pod).status.extendedResourceClaimStatus.requestMappings.map(\.json)
     }
 
     /// The extended resources that the pod gets through that claim, and not from its node.
     public static func claimedResources(of pod: Object) -> Set<String> {
-        Set(extendedRequests(of: pod).compactMap { $0["resourceName"]?.stringValue })
+        Set(CoreV1.Pod(pod).status.extendedResourceClaimStatus.requestMappings.map(\.resourceName))
     }
 
     /// The pod's claims, without those that its status shows to be unnecessary.
     public static func uses(of pod: Object) -> [Use] {
-        guard let entries: [JSON] = pod.spec["resourceClaims"]?.arrayValue else { return [] }
-        let statuses: [JSON?: [JSON]] = Dictionary(
-            grouping: pod.status["resourceClaimStatuses"]?.elements ?? []
-        ) { $0["name"] }
+        let entries = CoreV1.Pod(pod).spec.resourceClaims
+        guard !entries.isEmpty else { return [] }
+        let statuses = Dictionary(
+            grouping: CoreV1.Pod(pod).status.resourceClaimStatuses, by: \.name)
         return entries.compactMap { entry -> Use? in
-            let template: String? = entry["resourceClaimTemplateName"]?.stringValue
-            let source: JSON? = template == nil ? entry : statuses[entry["name"]]?.first
-            let claim: String? = source?["resourceClaimName"]?.stringValue
-            if source != nil, claim == nil { return nil }
-            return Use(name: entry["name"]?.stringValue ?? "", claim: claim, template: template)
+            guard let template = entry.resourceClaimTemplateName else {
+                return entry.resourceClaimName.map {
+                    Use(name: entry.name, claim: $0, template: nil)
+                }
+            }
+            let status = statuses[entry.name]?.first
+            if let status, status.resourceClaimName == nil { return nil }
+            return Use(name: entry.name, claim: status?.resourceClaimName, template: template)
         }
     }
 
     /// The claim's `status.reservedFor`.
-    public static func consumers(of claim: Object) -> [JSON] {
-        claim.status["reservedFor"]?.elements ?? []
+    public static func consumers(of claim: Object) -> [ResourceV1.ResourceClaimConsumerReference] {
+        ResourceV1.ResourceClaim(claim).status.reservedFor
+    }
+
+    /// The claim's `status.allocation`, which exists only while it is allocated.
+    public static func allocation(of claim: Object) -> ResourceV1.AllocationResult {
+        ResourceV1.ResourceClaim(claim).status.allocation
     }
 
     /// Whether the pod is among the claim's consumers.
     public static func isReserved(_ claim: Object, for pod: Object) -> Bool {
-        consumers(of: claim).contains { $0["uid"] == .string(pod.uid) }
+        consumers(of: claim).contains { pod.hasUID($0.uid) }
     }
 
     /// The devices that are allocated to the claim.
     public static func results(of claim: Object) -> [JSON] {
-        claim.status.path("allocation", "devices", "results")?.elements ?? []
+        allocation(of: claim).devices.results.map(\.json)
     }
 
     /// `DRIVER/POOL` of an allocation result.
     public static func pool(of result: JSON) -> String {
-        "\(result["driver"]?.stringValue ?? "")/\(result["pool"]?.stringValue ?? "")"
+        let result = ResourceV1.DeviceRequestAllocationResult(result)
+        return "\(result.driver)/\(result.pool)"
     }
 
     /// `DRIVER/POOL/DEVICE` of an allocation result.
     public static func device(of result: JSON) -> String {
-        "\(pool(of: result))/\(result["device"]?.stringValue ?? "")"
+        "\(pool(of: result))/\(ResourceV1.DeviceRequestAllocationResult(result).device)"
     }
 
     /// The claim with the pod as a consumer.
@@ -80,7 +90,7 @@ public enum DeviceClaims {
         let consumer: JSON = [
             "resource": "pods", "name": .string(pod.name), "uid": .string(pod.uid),
         ]
-        changed.status["reservedFor"] = .array(consumers(of: claim) + [consumer])
+        changed.status["reservedFor"] = .array(consumers(of: claim).map(\.json) + [consumer])
         return changed
     }
 

@@ -2,12 +2,13 @@ import Documents
 import Kinds
 public import ObjectCache
 public import Objects
+import Views
 
 /// The indexes over ResourceSlices and ResourceClaims that the controllers and the scheduler use.
 public enum DeviceIndexes {
     /// Slices by their node; those that serve several nodes are under the empty key.
     public static let slicesByNode: ObjectIndex = ObjectIndex { cached in
-        cached.object.map { [$0.spec["nodeName"]?.stringValue ?? ""] } ?? []
+        cached.object.map { [$0.boundNode ?? ""] } ?? []
     }
     public static let slicesByPool: ObjectIndex = ObjectIndex { cached in
         cached.object.map { [pool(of: $0)] } ?? []
@@ -20,14 +21,14 @@ public enum DeviceIndexes {
 
     /// `DRIVER/POOL` of a slice.
     public static func pool(of slice: Object) -> String {
-        let driver: String = slice.spec["driver"]?.stringValue ?? ""
-        return "\(driver)/\(slice.spec.path("pool", "name")?.stringValue ?? "")"
+        let spec = ResourceV1.ResourceSlice(slice).spec
+        return "\(spec.driver)/\(spec.pool.name)"
     }
 
     /// The slices of one pool that have its newest generation.
     public static func current(_ slices: [Object]) -> [Object] {
         func generation(_ slice: Object) -> Int64 {
-            slice.spec.path("pool", "generation")?.intValue ?? 0
+            ResourceV1.ResourceSlice(slice).spec.pool.generation
         }
         let newest: Int64? = slices.map(generation).max()
         return slices.filter { generation($0) == newest }

@@ -23,7 +23,7 @@ public enum VolumeRules {
 
     /// VolumeAttachments by their node.
     public static let attachmentsByNode: ObjectIndex = ObjectIndex { cached in
-        cached.object?.spec["nodeName"]?.stringValue.map { [$0] } ?? []
+        cached.object?.boundNode.map { [$0] } ?? []
     }
 
     /// The claims that a pod mounts, including those of its ephemeral volumes.
@@ -41,7 +41,7 @@ public enum VolumeRules {
     }
 
     public static func storageClass(of claim: Object, in view: ClusterView) -> Object? {
-        view.object(.storageClass, "", className(of: claim) ?? "")
+        className(of: claim).flatMap { view.object(.storageClass, "", $0) }
     }
 
     public static func waitsForConsumer(_ storageClass: Object?) -> Bool {

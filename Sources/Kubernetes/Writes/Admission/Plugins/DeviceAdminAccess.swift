@@ -2,6 +2,7 @@ import Documents
 import Kinds
 import Objects
 import Pipeline
+import Views
 
 /// `adminAccess` reaches devices that others use, so the namespace must allow it by a label.
 struct DeviceAdminAccess: ValidatingAdmission {
@@ -27,13 +28,15 @@ struct DeviceAdminAccess: ValidatingAdmission {
         let new = Object(kind: request.kind, json: request.object)
         if let old: Object = request.old {
             guard DeviceClaims.results(of: old).isEmpty else { return nil }
-            return DeviceClaims.results(of: new).firstIndex { $0["adminAccess"] == true }
+            return DeviceClaims.allocation(of: new).devices.results
+                .firstIndex { $0.adminAccess == true }
                 .map { "status.allocation.devices.results[\($0)].adminAccess" }
         }
         let isTemplate: Bool = request.kind == .resourceClaimTemplate
-        let spec: JSON? = isTemplate ? new.spec["spec"] : new.spec
-        let requests: [JSON] = spec?.path("devices", "requests")?.elements ?? []
-        return requests.firstIndex { $0.path("exactly", "adminAccess") == true }
+        let spec =
+            isTemplate
+            ? ResourceV1.ResourceClaimTemplate(new).spec.spec : ResourceV1.ResourceClaim(new).spec
+        return spec.devices.requests.firstIndex { $0.exactly.adminAccess == true }
             .map { "\(isTemplate ? "spec.spec" : "spec").devices.requests[\($0)].adminAccess" }
     }
 }

@@ -44,7 +44,7 @@ struct NodeRestriction: ValidatingAdmission {
             }
         case .resourceSlice:
             // The node name of a slice is immutable.
-            guard request.object.path("spec", "nodeName")?.stringValue == node else {
+            guard ResourceV1.ResourceSlice(request.object).spec.nodeName == node else {
                 throw request.forbidden("a node may only write its own ResourceSlices")
             }
         default: break
@@ -61,13 +61,13 @@ struct NodeRestriction: ValidatingAdmission {
                     + "owner and controller, and refer to no other object")
         }
         let owner: MetaV1.OwnerReference = request.metadata.ownerReferences[0]
-        guard owner.json["blockOwnerDeletion"] != true else {
+        guard owner.blockOwnerDeletion != true else {
             throw request.forbidden("a node may not set blockOwnerDeletion")
         }
         guard let stored: Object = try await session.object(.node, name: node) else {
             throw .notFound(.node, node)
         }
-        guard owner.apiVersion == "v1", owner.uid == stored.uid else {
+        guard owner.apiVersion == "v1", stored.hasUID(owner.uid) else {
             throw request.forbidden("the owner must be the v1 Node with UID \(stored.uid)")
         }
     }
@@ -81,12 +81,16 @@ struct NodeRestriction: ValidatingAdmission {
         guard request.subresource == .status else {
             throw request.forbidden("a node may only update the status of a pod")
         }
-        if request.metadata.json["labels"] != old.metadata["labels"] {
+        if request.metadata.storedLabels != CoreV1.Pod(old).metadata.storedLabels {
             throw request.forbidden("a node may not change the labels of a pod")
         }
-        for key in ["resourceClaimStatuses", "extendedResourceClaimStatus"]
-        where request.object.path("status", key) != old.status[key] {
-            throw request.forbidden("a node may not change status.\(key) of a pod")
+        let (before, after) = (CoreV1.Pod(old).status, CoreV1.Pod(request.object).status)
+        if after.resourceClaimStatuses.map(\.json) != before.resourceClaimStatuses.map(\.json) {
+            throw request.forbidden("a node may not change status.resourceClaimStatuses of a pod")
+        }
+        if after.extendedResourceClaimStatus.json != before.extendedResourceClaimStatus.json {
+            throw request.forbidden(
+                "a node may not change status.extendedResourceClaimStatus of a pod")
         }
     }
 
@@ -112,7 +116,7 @@ struct NodeRestriction: ValidatingAdmission {
         }
         let new = CoreV1.Node(request.object)
         let old = CoreV1.Node(request.old?.json ?? .null)
-        if new.metadata.json["labels"] != old.metadata.json["labels"] {
+        if new.metadata.storedLabels != old.metadata.storedLabels {
             let after: [String: String] = new.metadata.labels
             let before: [String: String] = old.metadata.labels
             for key in Set(after.keys).union(before.keys).sorted()
@@ -124,8 +128,7 @@ struct NodeRestriction: ValidatingAdmission {
         if new.metadata.ownerReferences.map(\.json) != old.metadata.ownerReferences.map(\.json) {
             throw request.forbidden("a node may not change its owner references")
         }
-        if let source: JSON = new.spec.json["configSource"], source != old.spec.json["configSource"]
-        {
+        if let source: JSON = new.spec.configSource, source != old.spec.configSource {
             throw request.forbidden("a node may not set its configSource")
         }
         guard old.exists else { return }

@@ -9,7 +9,7 @@ import Views
 struct PodResize: ValidatingAdmission {
     func handles(_ request: AdmissionRequest) -> Bool {
         request.subresource == .resize && !request.podSpec.nodeName.isEmpty
-            && request.old?.spec != request.object["spec"]
+            && request.old?.spec != request.podSpec.json
     }
 
     func validate(_ request: AdmissionRequest, _ session: AdmissionSession) async throws(APIError) {

@@ -2,6 +2,7 @@ import Documents
 import Kinds
 import Objects
 import Pipeline
+import Views
 
 /// The rules for an API client that writes a pod's status.
 ///
@@ -15,41 +16,46 @@ struct PodStatusRules: MutatingAdmission, ValidatingAdmission {
 
     /// A client that does not know `observedGeneration` must not erase it.
     func mutate(_ request: inout AdmissionRequest, _ session: AdmissionSession) {
-        let key: String = "observedGeneration"
-        let old: JSON = request.old?.status ?? [:]
-        var earlier: [JSON?: [JSON]] = Dictionary(
-            grouping: (old["conditions"]?.elements ?? []).reversed()
-        ) { $0["type"] }
-        request.object.update("status") { status in
-            status[key] = status[key] ?? old[key]
-            status.updateEach("conditions") { condition in
-                let before: JSON? = earlier[condition["type"]]?.popLast()
-                condition[key] = condition[key] ?? before?[key]
-            }
+        let old = CoreV1.Pod(request.old?.json ?? .null).status
+        var earlier = Dictionary(grouping: old.conditions.reversed(), by: \.type)
+        var pod = CoreV1.Pod(request.object)
+        if pod.status.observedGeneration == 0 {
+            pod.status.observedGeneration = old.observedGeneration
         }
+        pod.status.conditions = pod.status.conditions.map {
+            var condition = $0
+            if let before = earlier[condition.type]?.popLast(), condition.observedGeneration == 0 {
+                condition.observedGeneration = before.observedGeneration
+            }
+            return condition
+        }
+        request.object = pod.json
     }
 
     /// A container that has ended for good cannot be shown as running or waiting again.
     func validate(_ request: AdmissionRequest, _ session: AdmissionSession) throws(APIError) {
-        guard let old: Object = request.old else { return }
-        let containers: [JSON] = ["containers", "initContainers"].flatMap {
-            old.spec[$0]?.elements ?? []
-        }
-        let restartsAll: Bool = containers.flatMap { $0["restartPolicyRules"]?.elements ?? [] }
-            .contains { $0["action"] == "RestartAllContainers" }
-        let byName: [JSON?: [JSON]] = Dictionary(grouping: containers) { $0["name"] }
+        guard let stored: Object = request.old else { return }
+        let (old, new) = (CoreV1.Pod(stored), CoreV1.Pod(request.object))
+        let containers = old.spec.containers + old.spec.initContainers
+        let restartsAll: Bool = containers.flatMap(\.restartPolicyRules)
+            .contains { $0.action == "RestartAllContainers" }
+        let byName = Dictionary(grouping: containers, by: \.name)
+        let lists: KeyValuePairs<String, KeyPath<CoreV1.PodStatus, [CoreV1.ContainerStatus]>> = [
+            "containerStatuses": \.containerStatuses,
+            "initContainerStatuses": \.initContainerStatuses,
+            "ephemeralContainerStatuses": \.ephemeralContainerStatuses,
+        ]
         var errors: [FieldError] = []
-        for list in ["containerStatuses", "initContainerStatuses", "ephemeralContainerStatuses"] {
-            let statuses: [JSON] = request.object.path("status", list)?.elements ?? []
-            let alive: Set<JSON?> = Set(
-                statuses.filter { $0.path("state", "terminated") == nil }.map { $0["name"] })
-            for (index, status) in (old.status[list]?.elements ?? []).enumerated() {
-                guard let end: JSON = status.path("state", "terminated"),
-                    alive.contains(status["name"])
+        for (list, field) in lists {
+            let alive = Set(
+                new.status[keyPath: field].filter { !$0.state.terminated.exists }.map(\.name))
+            for (index, status) in old.status[keyPath: field].enumerated() {
+                guard let code = status.state.terminated.ifPresent?.exitCode,
+                    alive.contains(status.name)
                 else { continue }
-                if list != "ephemeralContainerStatuses" {
-                    let container: JSON? = byName[status["name"]]?.first
-                    if restartsAll || restarts(container, in: old, after: end) { continue }
+                if field != \.ephemeralContainerStatuses {
+                    let container = byName[status.name]?.first
+                    if restartsAll || restarts(container, in: old, after: code) { continue }
                 }
                 let path: String = "status.\(list)[\(index)].state"
                 errors.append(.forbidden(path, "may not be transitioned to non-terminated state"))
@@ -58,14 +64,15 @@ struct PodStatusRules: MutatingAdmission, ValidatingAdmission {
         guard errors.isEmpty else { throw .invalid(.pod, request.name, errors) }
     }
 
-    private func restarts(_ container: JSON?, in pod: Object, after end: JSON) -> Bool {
+    private func restarts(_ container: CoreV1.Container?, in pod: CoreV1.Pod, after code: Int64)
+        -> Bool
+    {
         guard let container else { return false }
-        let code: JSON = end["exitCode"] ?? 0
-        for rule in container["restartPolicyRules"]?.elements ?? [] {
-            let isListed: Bool = rule.path("exitCodes", "values")?.elements.contains(code) ?? false
-            if rule.path("exitCodes", "operator") == (isListed ? "In" : "NotIn") { return true }
+        for rule in container.restartPolicyRules {
+            let isListed: Bool = rule.exitCodes.values.contains(code)
+            if rule.exitCodes.operator == (isListed ? "In" : "NotIn") { return true }
         }
-        let policy: JSON? = container["restartPolicy"] ?? pod.spec["restartPolicy"]
+        let policy: String = container.restartPolicy ?? pod.spec.restartPolicy
         return policy == "OnFailure" ? code != 0 : policy != "Never"
     }
 }

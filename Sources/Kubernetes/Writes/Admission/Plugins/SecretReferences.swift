@@ -54,11 +54,11 @@ struct SecretReferences: ValidatingAdmission {
         names += secrets(inEnvironmentOf: spec.containersOfAllTypes)
         for volume in spec.volumes {
             names += volume.projected.sources.map(\.secret.name)
-            // Every type of volume names its Secret in one of these ways.
+            names += [volume.secret.secretName, volume.csi.nodePublishSecretRef.name]
+            // Untyped: the older types of volume have no views. All use one of these two fields.
             for source in volume.json.objectValue ?? JSONObject() {
-                let references: [JSON?] = [
+                let references = [
                     source.value["secretName"], source.value.path("secretRef", "name"),
-                    source.value.path("nodePublishSecretRef", "name"),
                 ]
                 names += references.compactMap { $0?.stringValue }
             }

@@ -31,9 +31,10 @@ struct ClaimResize: ValidatingAdmission {
         guard let old = request.old,
             claim.requestedSize > CoreV1.PersistentVolumeClaim(old).requestedSize
         else { return }
-        let name: String = claim.storageClassForAdmission ?? ""
-        let found = try await session.object(.storageClass, name: name)
-        guard let found, StorageV1.StorageClass(found).allowVolumeExpansion == true else {
+        guard let name = claim.storageClassForAdmission?.ifPresent,
+            let found = try await session.object(.storageClass, name: name),
+            StorageV1.StorageClass(found).allowVolumeExpansion == true
+        else {
             throw request.forbidden("the claim's StorageClass does not allow volume expansion")
         }
     }

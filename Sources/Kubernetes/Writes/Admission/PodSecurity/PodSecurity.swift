@@ -31,7 +31,7 @@ struct PodSecurity: ValidatingAdmission {
             return
         }
         guard let namespace = try await session.settings(.namespace, name: request.namespace).first,
-            let given: JSONObject = namespace.metadata["labels"]?.objectValue,
+            let given: JSONObject = CoreV1.Namespace(namespace).metadata.storedLabels?.objectValue,
             given.contains(where: { $0.key.utf8.starts(with: SecurityStandard.labelPrefix.utf8) })
         else {
             return
@@ -57,7 +57,10 @@ struct PodSecurity: ValidatingAdmission {
         var json: JSON = request.object
         if request.kind == .pod { return CoreV1.Pod(json) }
         if request.kind == .cronJob { json = BatchV1.CronJob(json).spec.jobTemplate.json }
-        return CoreV1.Pod(json["template"] ?? json.path("spec", "template") ?? .null)
+        // Every workload has its template where a Job has.
+        let template =
+            CoreV1.PodTemplate(json).template.ifPresent ?? BatchV1.Job(json).spec.template
+        return CoreV1.Pod(template.json)
     }
 
     private func validateNamespace(

@@ -44,10 +44,10 @@ struct SecurityControls {
 
     mutating func checkBaseline() {
         let minor: Int = minor
-        let shared: [String] = ["hostNetwork", "hostPID", "hostIPC"].filter {
-            spec.json[$0]?.boolValue == true
-        }
-        add("host namespaces", shared)
+        let shared: KeyValuePairs<String, Bool> = [
+            "hostNetwork": spec.hostNetwork, "hostPID": spec.hostPID, "hostIPC": spec.hostIPC,
+        ]
+        add("host namespaces", shared.filter(\.value).map(\.key))
         add("hostPath volumes", spec.volumes.filter { $0.hostPath.exists }.map(\.name))
         let sysctls: [String] = spec.securityContext.sysctls.map(\.name)
         add("forbidden sysctls", sysctls.filter { !Self.lists(Self.safeSysctls, $0, minor) })

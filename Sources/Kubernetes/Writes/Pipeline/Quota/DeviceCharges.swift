@@ -3,6 +3,7 @@ import Documents
 import Kinds
 public import Objects
 import PodRules
+import Views
 
 /// Counts claimed devices as the extended resources that their classes stand for, so that a
 /// ResourceClaim does not get around a quota on `requests.example.com/gpu`.
@@ -16,7 +17,9 @@ public struct DeviceCharges: Sendable {
 
     /// `claims` are those of one namespace, and `pod` finds a pod of it by name.
     public init(classes: [Object], claims: [Object], pod: (String) -> Object?) {
-        for one in classes { resources[one.name] = one.spec["extendedResourceName"]?.stringValue }
+        for one in classes {
+            resources[one.name] = ResourceV1.DeviceClass(one).spec.extendedResourceName
+        }
         func age(_ claim: Object) -> (Int64, String) {
             (claim.creationTimestamp?.seconds ?? .max, claim.name)
         }
@@ -24,7 +27,7 @@ public struct DeviceCharges: Sendable {
         var paying: Set<String> = []
         for claim in claims.filter(Self.isForPod).sorted(by: { age($0) < age($1) }) {
             guard let owner = claim.controllerOwner, let pod: Object = pod(owner.name),
-                pod.uid == owner.uid,
+                pod.hasUID(owner.uid),
                 DeviceClaims.extendedClaim(of: pod) ?? claim.name == claim.name,
                 paying.insert(pod.uid).inserted
             else { continue }

@@ -14,8 +14,8 @@ extension CoreV1.PersistentVolumeClaim {
     var attributesClassNames: [String] {
         let names: [String?] = [
             spec.volumeAttributesClassName,
-            status.json["currentVolumeAttributesClassName"]?.stringValue,
-            status.json.path("modifyVolumeStatus", "targetVolumeAttributesClassName")?.stringValue,
+            status.currentVolumeAttributesClassName,
+            status.modifyVolumeStatus.targetVolumeAttributesClassName,
         ]
         return names.compactMap { $0 }.filter { !$0.isEmpty }
     }

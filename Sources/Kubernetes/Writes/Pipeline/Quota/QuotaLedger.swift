@@ -137,7 +137,7 @@ struct QuotaLedger {
         guard request.kind == .service || request.kind == .persistentVolumeClaim else {
             return false
         }
-        if old.json["spec"] != request.object["spec"] { return true }
+        if AnyKind(old).spec != AnyKind(request.object).spec { return true }
         return request.kind == .persistentVolumeClaim
             && CoreV1.PersistentVolumeClaim(old).attributesClassNames
                 != CoreV1.PersistentVolumeClaim(request.object).attributesClassNames

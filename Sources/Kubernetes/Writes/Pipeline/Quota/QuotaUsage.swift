@@ -60,12 +60,13 @@ enum QuotaUsage {
 
     /// Of a request with alternatives, each class counts with its largest one.
     private static func addDevices(of claim: Object, to usage: inout ResourceList) {
-        for request in claim.spec.path("devices", "requests")?.elements ?? [] {
+        for request in ResourceV1.ResourceClaim(claim).spec.devices.requests {
             var largest: ResourceList = [:]
-            for one in request["firstAvailable"]?.elements ?? [request["exactly"] ?? [:]] {
-                let name: String = (one["deviceClassName"]?.stringValue ?? "") + deviceSuffix
-                let isAll: Bool = one["allocationMode"] == "All"
-                let amount = Quantity(isAll ? devicesMax : one["count"]?.intValue ?? 1)
+            // An exact request has all the fields of an alternative that count here.
+            let exact = ResourceV1.DeviceSubRequest(request.exactly.json)
+            for one in request.firstAvailable.isEmpty ? [exact] : request.firstAvailable {
+                let name: String = one.deviceClassName + deviceSuffix
+                let amount = Quantity(one.allocationMode == "All" ? devicesMax : max(one.count, 1))
                 largest[name] = max(largest[name] ?? amount, amount)
             }
             usage.merge(largest) { $0 + $1 }

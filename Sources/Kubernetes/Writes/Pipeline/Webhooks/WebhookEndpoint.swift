@@ -3,6 +3,7 @@ public import Documents
 import FoundationEssentials
 import HTTP
 public import Streams
+import Views
 
 public struct WebhookFailure: Error, Sendable, CustomStringConvertible {
     public let description: String
@@ -20,16 +21,16 @@ public struct WebhookEndpoint: Sendable {
     public init(clientConfig: JSON) {
         var url = URLComponents()
         var serverName: String? = nil
-        if let service: JSON = clientConfig["service"] {
-            let name: String = service["name"]?.stringValue ?? ""
-            let namespace: String = service["namespace"]?.stringValue ?? ""
-            let port = Int(service["port"]?.intValue ?? 443)
+        let config = AdmissionRegistrationV1.WebhookClientConfig(clientConfig)
+        if let service = config.service.ifPresent {
+            let (name, namespace) = (service.name, service.namespace)
+            let port = Int(service.port ?? 443)
             backend = .service(namespace: namespace, name: name, port: port)
             serverName = "\(name).\(namespace).svc"
             authority = "\(name).\(namespace).svc:\(port)"
-            url.path = service["path"]?.stringValue ?? ""
+            url.path = service.path ?? ""
         } else {
-            url = URLComponents(string: clientConfig["url"]?.stringValue ?? "") ?? url
+            url = URLComponents(string: config.url ?? "") ?? url
             let written: String = url.encodedHost ?? ""
             let host: String = written.filter { $0 != "[" && $0 != "]" }
             backend = .address(host: host, port: url.port ?? 443)
@@ -37,9 +38,7 @@ public struct WebhookEndpoint: Sendable {
             authority = written + (url.port.map { ":\($0)" } ?? "")
         }
         path = ServerURL.cleaned(url.percentEncodedPath)
-        let bundle: Bytes? = clientConfig["caBundle"]?.stringValue.flatMap {
-            $0.isEmpty ? nil : try? Base64.decode($0).get()
-        }
+        let bundle: Bytes? = config.caBundle.ifPresent.flatMap { try? Base64.decode($0).get() }
         tls = BackendTLS(
             authorityPEM: bundle.map { String(decoding: $0, as: UTF8.self) }, serverName: serverName
         )

@@ -2,6 +2,7 @@ package import Basics
 import Documents
 package import Objects
 package import PodRules
+import Views
 
 /// What a shell is to do for `NodeCore`. It begins the effects in their order, and waits for none.
 package enum AgentEffect: Sendable {
@@ -103,11 +104,11 @@ package struct PodSnapshot: Sendable {
     /// The sized pod with only the volumes that are set up: those that a container uses.
     package var withUsedVolumes: Object {
         var pod: Object = sized
-        guard !usesAllVolumes, let volumes: [JSON] = pod.spec["volumes"]?.arrayValue else {
-            return pod
-        }
+        guard !usesAllVolumes else { return pod }
         let wanted: Set<String> = lifecycle.wantedVolumes
-        pod.spec["volumes"] = .array(volumes.filter { wanted.contains($0.string("name")) })
+        var used = CoreV1.Pod(pod)
+        used.spec.volumes.removeAll { !wanted.contains($0.name) }
+        pod.json = used.json
         return pod
     }
 

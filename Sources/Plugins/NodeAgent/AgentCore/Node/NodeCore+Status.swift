@@ -1,6 +1,7 @@
 import Basics
 import Documents
 import Objects
+import Views
 
 /// Writing a pod's status, and at the end deleting its object. A pod has one write under way.
 extension NodeCore {
@@ -31,7 +32,7 @@ extension NodeCore {
         for list in ["containerStatuses", "initContainerStatuses"]
         where !entry.health.isEmpty && !entry.lifecycle.wasOver {
             object.status.updateEach(list) {
-                $0["allocatedResourcesStatus"] = entry.health[$0.string("name")]
+                $0["allocatedResourcesStatus"] = entry.health[CoreV1.ContainerStatus($0).name]
             }
         }
         effects.append(.show(object))

@@ -1,5 +1,6 @@
 import Basics
 import Documents
+import Kinds
 package import Objects
 import Resources
 import Views
@@ -35,11 +36,9 @@ extension NodeCore {
 
     /// The resources whose devices the pod's status shows.
     static func shownResources(of pod: Object) -> Set<String> {
-        let statuses: [JSON] = ["containerStatuses", "initContainerStatuses"].flatMap {
-            pod.status[$0]?.elements ?? []
-        }
-        let shown: [JSON] = statuses.flatMap { $0["allocatedResourcesStatus"]?.elements ?? [] }
-        return Set(shown.map { $0.string("name") })
+        let status = CoreV1.Pod(pod).status
+        let statuses = status.containerStatuses + status.initContainerStatuses
+        return Set(statuses.flatMap(\.allocatedResourcesStatus).map(\.name))
     }
 
     mutating func continueSetup(of uid: String) {
@@ -75,11 +74,11 @@ extension NodeCore {
         switch setup.stage {
         case .resolve:
             setup.stage = .permission
-            let kinds: [String] = ["persistentVolumeClaim", "ephemeral", "csi", "nfs"]
-            let volumes: [JSON] = pod.spec["volumes"]?.elements ?? []
-            guard volumes.contains(where: { volume in kinds.contains { volume[$0] != nil } }) else {
-                return
+            let isExternal: Bool = CoreV1.Pod(pod).spec.volumes.contains {
+                $0.persistentVolumeClaim.exists || $0.ephemeral.exists || $0.csi.exists
+                    || $0.nfs.exists
             }
+            guard isExternal else { return }
             setup.waitsFor = .shell
             begin(.resolveVolumes, for: uid)
         case .permission:
@@ -97,10 +96,7 @@ extension NodeCore {
         case .devices:
             guard hasDevices(&setup, entry) else { return }
             setup.stage = .claims
-            guard
-                pod.spec["resourceClaims"] != nil
-                    || pod.status["extendedResourceClaimStatus"] != nil
-            else { return }
+            guard pod.claimsDevices else { return }
             setup.waitsFor = .shell
             begin(.readClaims, for: uid)
         case .claims where !setup.claims.isEmpty:

@@ -1,4 +1,5 @@
 import Documents
+import Kinds
 import Objects
 import Resources
 
@@ -11,7 +12,7 @@ extension OfflineStart {
         if let use: VolumeUse = volumes.mounts.first {
             return "its volume \(use.name) may be in use on another node"
         }
-        if pod.spec["resourceClaims"] != nil || pod.status["extendedResourceClaimStatus"] != nil {
+        if pod.claimsDevices {
             return "its claimed devices may be in use on another node"
         }
         let description = PodDescription(pod)

@@ -3,6 +3,7 @@ import Basics
 import Crypto
 import Documents
 import HTTP
+import Views
 
 /// Decides who may use the kubelet port, by asking the API server as a kubelet does.
 final class PortAccess: Sendable {
@@ -17,7 +18,10 @@ final class PortAccess: Sendable {
     private struct Answer {
         let status: JSON
         let time: MonotonicTime
-        var isPositive: Bool { status["authenticated"] == true || status["allowed"] == true }
+        var isPositive: Bool {
+            AuthenticationV1.TokenReviewStatus(status).authenticated
+                || AuthorizationV1.SubjectAccessReviewStatus(status).allowed
+        }
     }
 
     private struct State {
@@ -44,22 +48,25 @@ final class PortAccess: Sendable {
 
     /// Throws unless the caller is known and may get this path.
     func check(_ head: HTTPRequestHead, now: MonotonicTime) async throws(Refusal) {
-        let user: JSON = try await authenticate(head, now: now)
-        if user["groups"]?.elements.contains("system:masters") == true { return }
-        var spec: JSON = ["user": user["username"] ?? ""]
-        for key in ["groups", "uid", "extra"] { spec[key] = user[key] }
+        let user = try await authenticate(head, now: now)
+        if user.groups.contains("system:masters") { return }
+        var spec = AuthorizationV1.SubjectAccessReviewSpec()
+        spec.user = user.username
+        spec.groups = user.groups
+        spec.uid = user.uid
+        spec.extra = user.extra
         let subresources: [String] = Self.subresources(of: head.path)
         for subresource in subresources {
-            spec["resourceAttributes"] = [
+            spec.resourceAttributes.json = [
                 "verb": "get", "version": "v1", "resource": "nodes",
                 "subresource": .string(subresource), "name": .string(nodeName),
             ]
-            let answer: Answer = try await review("authorization", "SubjectAccess", spec, now: now)
+            let answer = try await review("authorization", "SubjectAccess", spec.json, now: now)
             if answer.isPositive { return }
         }
         throw Refusal(
             status: 403,
-            message: "Forbidden: user \(user["username"] ?? "") cannot get nodes/"
+            message: "Forbidden: user \(JSON.string(user.username)) cannot get nodes/"
                 + subresources.joined(separator: " or nodes/"))
     }
 
@@ -77,17 +84,20 @@ final class PortAccess: Sendable {
     }
 
     private func authenticate(_ head: HTTPRequestHead, now: MonotonicTime) async throws(Refusal)
-        -> JSON
+        -> AuthenticationV1.UserInfo
     {
         if let peer = head.peer, !peer.commonName.isEmpty {
-            let groups: [JSON] = (peer.organizations + ["system:authenticated"]).map(JSON.string)
-            return ["username": .string(peer.commonName), "groups": .array(groups)]
+            var user = AuthenticationV1.UserInfo()
+            user.username = peer.commonName
+            user.groups = peer.organizations + ["system:authenticated"]
+            return user
         }
         let words: [Substring] = (head.headers["authorization"] ?? "").split(separator: " ")
         if words.count == 2, words[0].lowercased() == "bearer" {
             let spec: JSON = ["token": .string(String(words[1]))]
             let answer: Answer = try await review("authentication", "Token", spec, now: now)
-            if answer.isPositive, let user = answer.status["user"] { return user }
+            let user = AuthenticationV1.TokenReviewStatus(answer.status).user
+            if answer.isPositive, !user.username.isEmpty { return user }
         }
         throw Refusal(status: 401, message: "Unauthorized")
     }
@@ -120,7 +130,7 @@ final class PortAccess: Sendable {
         do {
             let reply: JSON = try await post(
                 "/apis/\(version)/\(subject.lowercased())reviews", body)
-            let answer = Answer(status: reply["status"] ?? .null, time: now)
+            let answer = Answer(status: AnyKind(reply).status ?? .null, time: now)
             remember(answer, as: key)
             return answer
         } catch {
