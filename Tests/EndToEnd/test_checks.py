@@ -78,6 +78,16 @@ class CheckTests(unittest.TestCase):
             for name, body in (refused | accepted).items())))
         self.assertEqual(re.findall(r"(\w+) is @unchecked", done.out), list(refused))
 
+    def test_code_that_deletes_reads_through_the_views(self):
+        refused = ['pod.spec["nodeName"]', "pod.json[key]", 'json.path("spec", "nodeName")',
+                   'status.time("startTime")', 'owner?.uid ?? ""', 'copy["kind"] == kind']
+        text = '// Untyped: a reason.\n_ = token["iss"]\n\njson["kind"] = labels["app"]\n'
+        text += "".join(f"_ = {read}\n" for read in refused)
+        done = self.lint(self.write("Sources/Plugins/Controllers/Jobs/New.swift", text))
+        self.assertEqual(done.code, 1, done)
+        self.assertEqual(re.findall(r"lint: \S+New.swift:(\d+): ", done.out),
+                         ["5", "6", "7", "8", "9", "10"])
+
     def test_a_target_declares_exactly_what_it_imports(self):
         self.write("Low/Low.swift", "import Glibc\n")
         self.write("High/High.swift", "import Low\n")
