@@ -120,7 +120,7 @@ package struct NetworkSettings: Sendable, Hashable {
         if json["localPoolSince"] != nil {
             settings.localPoolSince = try field("localPoolSince") { WallTime(rfc3339: $0) }
         }
-        if format > 1 {
+        if json["format"]?.intValue ?? 1 > 1 {
             settings.ipv6 = IPv6Ranges(
                 service: try field("serviceCIDRv6", IPv6Ranges.serviceRange),
                 cluster: try field("clusterCIDRv6", IPv6Ranges.clusterRange))
