@@ -9,7 +9,7 @@ GUARDED = tuple(f"Sources/{folder}/{name}" for folder, names in {
     "Kubernetes/Access": "Identity/ NodeGate/ RBAC/ SignIn/AccessWebhook SignIn/TokenWebhook"
                          " Tokens/",
     "Kubernetes/Model": "Kinds/Resource/DeviceClaims PodRules/",
-    "Kubernetes/Writes": "Admission/ DynamicAdmission/ Pipeline/",
+    "Kubernetes/Writes": "Admission/ DynamicAdmission/ History/Undo/ Pipeline/ Rewinding/",
     "Plugins": "Controllers/",
     "Plugins/APIServer": "Extensions/ResourceService+Admission Resources/Eviction"
                          " Resources/ResourceService+Eviction Resources/WritePipeline+Eviction"
@@ -19,7 +19,8 @@ GUARDED = tuple(f"Sources/{folder}/{name}" for folder, names in {
                          " Resources/Eviction/ Volumes/",
     "Plugins/Scheduler": "Plugins/DefaultPreemption Plugins/PodDevices",
     "Programs": "Maintenance/Reset ManifestFolder/ Recovery/Moves/ Recovery/Restore/ClusterFork"
-                " Recovery/Volumes/LocalVolume",
+                " Recovery/Volumes/LocalVolume Recovery/Backups/ClaimInventory"
+                " Recovery/Parts/PartObjects",
 }.items() for name in names.split())
 # Files and folders among those that are left out, by name.
 SKIPPED = {
@@ -31,6 +32,8 @@ SKIPPED = {
     "TemplateHash", "Toleration", "VolumeDirectory",
     # These read custom resources or Martlet's own formats.
     "GateClient+Gateways", "KnownFolder", "MoveRecord",
+    # These compare and merge the fields of any kind by their paths.
+    "FieldChange", "InverseMerge", "ItemMatcher", "Reversal",
     # These neither delete, authorize nor admit.
     "Autoscaling", "PlacementSize", "VolumeDirectory+Kubelet",
 }

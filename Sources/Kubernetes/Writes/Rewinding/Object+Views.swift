@@ -68,10 +68,14 @@ extension Object {
 
     /// Whether a pod's author chose its node. Only then does the field have a manager.
     package var namesItsNode: Bool {
+        // Untyped: a set of managed fields has no schema.
         meta.managedFields.contains {
             $0.subresource != "status" && $0.fieldsV1?.path("f:spec", "f:nodeName") != nil
         }
     }
+
+    /// For any kind: workloads have their template where a StatefulSet has it.
+    package var hasPodTemplate: Bool { asStatefulSet.spec.template.exists }
 
     /// Whether a pod or a Job has ended.
     package var hasFinished: Bool {

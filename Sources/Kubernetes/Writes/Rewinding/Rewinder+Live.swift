@@ -78,7 +78,7 @@ extension Rewinder {
     private func validReversal(of subject: Subject, _ now: Object, revertsLinks: Bool) -> Reversal {
         let merged = Reversal(now, without: subject.edits, revertsLinks: revertsLinks)
         guard !subject.isState, let error: APIError = rejection(of: merged.target, over: now),
-            let field: String = error.details?["causes"]?[0]?["field"]?.stringValue
+            let field: String = Self.causes(of: error).first?.field.ifPresent
         else { return merged }
         let names: [String] = field.split(separator: ".").map { String($0.prefix { $0 != "[" }) }
         let large: Set<String> = ["spec", "template", "metadata", "containers", "initContainers"]
@@ -106,9 +106,12 @@ extension Rewinder {
             uid: now.uid, nameSuffix: "")
         guard created != nil else { return nil }
         // The message may quote a Secret's value.
-        let causes: [JSON] = error.details?["causes"]?.elements ?? []
-        let fields: [String] = causes.compactMap { $0["field"]?.stringValue }
+        let fields: [String] = Self.causes(of: error).compactMap(\.field.ifPresent)
         return "\(fields.prefix(Self.pathsMax).joined(separator: ", ")) cannot be changed"
+    }
+
+    private static func causes(of error: APIError) -> [MetaV1.StatusCause] {
+        MetaV1.StatusDetails(error.details ?? .null).causes
     }
 
     /// What the kind's own rules say against the update.
@@ -163,15 +166,18 @@ extension Rewinder {
 
     /// Names the owners and finalizers that a client has edited, since those stay.
     private func nameLinks(of subject: Subject, _ now: Object) {
+        let edits: [Subject.Edit] = subject.edits.filter { !$0.after.isBeingDeleted }
+        var paths: [String] = []
         // An owner that was restored under its name is no difference.
-        func names(_ object: Object?, _ key: String) -> [JSON] {
-            (object?.metadata[key]?.elements ?? []).map { $0["name"] ?? $0 }
+        if subject.then?.ownerReferences.map(\.name) ?? [] != now.ownerReferences.map(\.name),
+            edits.contains(where: { $0.before.ownerReferences != $0.after.ownerReferences })
+        {
+            paths.append("ownerReferences")
         }
-        let paths: [String] = ["ownerReferences", "finalizers"].filter { key in
-            names(subject.then, key) != names(now, key)
-                && subject.edits.contains {
-                    $0.before.metadata[key] != $0.after.metadata[key] && !$0.after.isBeingDeleted
-                }
+        if subject.then?.finalizers ?? [] != now.finalizers,
+            edits.contains(where: { $0.before.finalizers != $0.after.finalizers })
+        {
+            paths.append("finalizers")
         }
         guard !paths.isEmpty else { return }
         outcome.addRemainder(

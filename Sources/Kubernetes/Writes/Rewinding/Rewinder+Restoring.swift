@@ -62,7 +62,7 @@ extension Rewinder {
         clearRuntimeState(&object, at: item.revision)
         if !RewindMutant.isOn(.ownersKeepOldUID) { object.metadata = renamed(object.metadata) }
         object.meta.uid = uids[item.object.uid] ?? Names.uid(using: &random)
-        if object.json["spec"] != nil { object.spec = renamed(object.spec) }
+        if AnyKind(object.json).spec != nil { object.spec = renamed(object.spec) }
         guard case .replace(let stored, let users) = item.way else {
             return outcome.add(.create(object), identity: item.identity)
         }

@@ -4,6 +4,7 @@ import Keyspace
 import Kinds
 import Objects
 package import Store
+import Views
 
 /// The claims in one state of the store, and where their data is.
 package struct ClaimInventory {
@@ -32,15 +33,16 @@ package struct ClaimInventory {
     private var commandPods: [String: [String]] = [:]
 
     package init(claims: [JSON], volumes: [JSON], pods: [JSON] = []) {
-        func name(_ json: JSON, _ field: String = "name") -> String {
-            json.path("metadata", field)?.stringValue ?? ""
+        var byName: [String: JSON] = [:]
+        for volume in volumes {
+            if let name = AnyKind(volume).metadata.name.ifPresent { byName[name] = volume }
         }
-        let byName = Dictionary(volumes.map { (name($0), $0) }) { first, _ in first }
         var bound: Set<String> = []
-        var items: [Item] = claims.map { claim in
-            let subject: String = "claim \(name(claim, "namespace"))/\(name(claim))"
-            let wanted: String = claim.path("spec", "volumeName")?.stringValue ?? ""
-            guard (byName[wanted] ?? claim)[Self.unreadableMark] == nil else {
+        var items: [Item] = claims.map { json in
+            let claim = CoreV1.PersistentVolumeClaim(json)
+            let subject: String = "claim \(claim.metadata.namespace)/\(claim.metadata.name)"
+            let wanted: String = claim.spec.volumeName
+            guard (byName[wanted] ?? json)[Self.unreadableMark] == nil else {
                 return Item(subject: subject, place: .elsewhere(Self.unreadable))
             }
             guard let volume: JSON = byName[wanted] else {
@@ -55,19 +57,15 @@ package struct ClaimInventory {
             .map { Item(subject: "volume \($0.name)", place: .local($0)) }
         self.items = items.sorted { $0.subject < $1.subject }
         nodes = Set(local.map(\.node))
-        for pod in pods where pod.path("status", "phase") == "Running" {
-            guard VolumeUser.hasCommands(pod) else { continue }
-            let namespace: String = name(pod, "namespace")
-            for volume in pod.path("spec", "volumes")?.elements ?? [] {
-                let own: String? = volume["ephemeral"].map { _ in
-                    "\(name(pod))-\(volume["name"]?.stringValue ?? "")"
-                }
-                guard
-                    let claim = volume.path("persistentVolumeClaim", "claimName")?.stringValue
-                        ?? own
+        for pod in pods.map({ CoreV1.Pod($0) }) where pod.status.phase == "Running" {
+            guard VolumeUser.hasCommands(pod.json) else { continue }
+            let (namespace, name) = (pod.metadata.namespace, pod.metadata.name)
+            for volume in pod.spec.volumes {
+                let own: String? = volume.ephemeral.exists ? "\(name)-\(volume.name)" : nil
+                guard let claim = volume.persistentVolumeClaim.claimName.ifPresent ?? own
                 else { continue }
                 commandPods["claim \(namespace)/\(claim)", default: []].append(
-                    "\(namespace)/\(name(pod))")
+                    "\(namespace)/\(name)")
             }
         }
     }
@@ -119,7 +117,7 @@ package struct ClaimInventory {
         )
         let namespaces = Set(
             volumes.filter { LocalVolume($0) != nil }.compactMap {
-                $0.path("spec", "claimRef", "namespace")?.stringValue
+                CoreV1.PersistentVolume($0).spec.claimRef.namespace.ifPresent
             })
         let pods: [JSON] = try namespaces.sorted().flatMap { namespace in
             try values(ResourceKind.pod.prefix(namespace: namespace)).compactMap {

@@ -43,8 +43,8 @@ struct PartObjects {
         }
         for (key, value) in latest where part.claim == nil {
             guard let json = try? StoredValue(value).decode() else { continue }
-            let home = json.path("metadata", "annotations", "meta.helm.sh/release-namespace")
-            if home?.stringValue == part.namespace { objects[key] = json }
+            let home = AnyKind(json).metadata.annotations["meta.helm.sh/release-namespace"]
+            if home == part.namespace { objects[key] = json }
         }
     }
 

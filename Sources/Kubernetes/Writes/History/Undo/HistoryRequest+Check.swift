@@ -5,6 +5,7 @@ import Identity
 import Kinds
 import Objects
 import Rewinding
+import Views
 
 /// What will still be broken after an undo.
 extension HistoryRequest {
@@ -60,11 +61,12 @@ extension HistoryRequest {
         else {
             return DiagnosisView.kinds.contains(kind)
         }
-        let before = change.before?.json
-        return before?.path("data", "tls.crt") != after.json.path("data", "tls.crt")
-            || ["data", "binaryData"].contains { part in
-                (before?[part]?.objectValue?.keys ?? []).contains { after.json[part]?[$0] == nil }
-            }
+        // A Secret has its data where a ConfigMap has it.
+        let old = CoreV1.ConfigMap(change.before?.json ?? .null)
+        let new = CoreV1.ConfigMap(after.json)
+        return old.data["tls.crt"] != new.data["tls.crt"]
+            || !Set(new.data.keys).isSuperset(of: old.data.keys)
+            || !Set(new.binaryData.keys).isSuperset(of: old.binaryData.keys)
     }
 
     private func add(
@@ -86,6 +88,7 @@ extension HistoryRequest {
         var question = PlanQuestion()
         question.add(commit.changes)
         question.checksUndo = true
+        // Untyped: a trial's report is not a built-in kind.
         let report: JSON = try await rehearse(question, past)
         func text(_ json: JSON, _ key: String) -> String { json[key]?.stringValue ?? "" }
         remarks.handled = Set((report["replaced"]?.elements ?? []).compactMap(\.stringValue))

@@ -13,6 +13,7 @@ extension HistoryRequest {
     /// See docs/internals/formats/volume-move.md.
     func move(_ body: Bytes) async throws(APIError) -> JSON {
         try caller.requireMaster(to: "move a volume")
+        // Untyped: the request has a format of Martlet's own.
         guard let json = try? JSON.parse(body), json["format"] == 1,
             let id = json["id"]?.stringValue, let node = json["node"]?.stringValue,
             let volumes = json["volumes"]?.objectValue

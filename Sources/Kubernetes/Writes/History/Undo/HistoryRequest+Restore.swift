@@ -34,6 +34,7 @@ extension HistoryRequest {
             where pod.kind == .pod && pod.controllerOwner == nil && !pod.isBeingDeleted {
                 bare.append(["name": .string(pod.name), "uid": .string(pod.uid)])
             }
+            // Untyped: the answer has a format of Martlet's own.
             (result["nodes"], result["barePods"]) = (nodes, .array(bare))
             if let revision: Int64 = result["revision"]?.intValue, !claims.isEmpty {
                 let late = try await latePods(using: claims, at: revision, outcome, reader.past)

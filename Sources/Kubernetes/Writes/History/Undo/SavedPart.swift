@@ -23,6 +23,7 @@ struct SavedPart {
     private(set) var volumes: [String: Volume] = [:]
 
     init(_ body: Bytes) throws(APIError) {
+        // Untyped: the request has a format of Martlet's own.
         guard let json = try? JSON.parse(body), json["format"] == 1,
             let source: ObjectName = Self.name(json["source"]),
             let target: ObjectName = Self.name(json["target"]), source.kind == target.kind,

@@ -44,11 +44,11 @@ package struct StaleInputs: Sendable {
         _ name: ObjectName, from old: Object?, to new: Object?, since: WallTime?
     ) {
         guard name.kind == .secret || name.kind == .configMap else { return }
+        let one = CoreV1.ConfigMap(old?.json ?? .null)
+        let other = CoreV1.ConfigMap(new?.json ?? .null)
         var keys: Set<String> = []
-        for field in ["data", "binaryData"] {
-            let (one, other): (JSON?, JSON?) = (old?.json[field], new?.json[field])
-            let all: [String] = [one, other].flatMap { $0?.objectValue?.keys ?? [] }
-            keys.formUnion(all.filter { one?[$0] != other?[$0] })
+        for (before, after) in [(one.data, other.data), (one.binaryData, other.binaryData)] {
+            keys.formUnion(Set(before.keys).union(after.keys).filter { before[$0] != after[$0] })
         }
         if !keys.isEmpty { sources[name] = Source(keys: keys, since: since) }
     }

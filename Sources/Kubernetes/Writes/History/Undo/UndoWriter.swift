@@ -114,7 +114,7 @@ struct UndoWriter {
             case .delete(let old):
                 let goes: Bool = isWhole && commit.removesAtOnce(old)
                 if goes { commit.session.release(old) } else { commit.lingering.insert(old.kind) }
-                if old.spec["template"] != nil { commit.lingering.insert(.pod) }
+                if old.hasPodTemplate { commit.lingering.insert(.pod) }
             default: break
             }
         }

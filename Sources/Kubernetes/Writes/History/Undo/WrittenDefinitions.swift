@@ -3,6 +3,7 @@ import Documents
 import Kinds
 import Objects
 import Rewinding
+import Views
 
 /// The kinds that custom resources have once some definitions are stored.
 struct WrittenDefinitions {
@@ -23,7 +24,7 @@ struct WrittenDefinitions {
         guard object.kind.custom != nil, let kinds = versions[object.kind.qualifiedPlural] else {
             return object.kind
         }
-        let version: String? = object.json["apiVersion"]?.stringValue
+        let version: String = AnyKind(object.json).apiVersion
         return kinds.first { $0.apiVersion == version } ?? kinds.first ?? object.kind
     }
 }
