@@ -95,6 +95,12 @@ extension ClusterSimulation {
             let role: String = object.label("role") == "front" ? "back" : "front"
             try await sandbox.edit(object, as: user) { $0.setLabel("role", role) }
         case .delete: try await delete(object, random.pick([.background, .foreground, .orphan]))
+        case .deleteClaim:
+            for pod in view.all(.pod, in: object.namespace)
+            where pod.nodeName.isEmpty && pod.names(claim: object.name) {
+                memory.takenClaims[pod.uid] = object.name
+            }
+            try await delete(object)
         case .drain: try await drain(object, &random)
         case .share:
             let others: [Object] = subjects(of: .share).filter { $0.namespace == object.namespace }

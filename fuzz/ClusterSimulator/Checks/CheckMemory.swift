@@ -18,6 +18,8 @@ struct CheckMemory {
     var evicted: String?
     /// The pods that used a claim when its deletion was requested, by the claim's uid.
     var claimUsers: [String: [String]] = [:]
+    /// The name of a claim that a user deleted before its pod had a node, by the pod's uid.
+    var takenClaims: [String: String] = [:]
     /// The UIDs of the objects that users have created.
     var requested: Set<String> = []
     /// Every pod that there has been.

@@ -175,9 +175,7 @@ extension ClusterSimulation {
         if isRequest {
             let users: [Object] = view.all(.pod, in: claim.namespace).filter { pod in
                 !pod.nodeName.isEmpty && pod.uid != claim.controllerOwner?.uid
-                    && (pod.spec["volumes"]?.elements ?? []).contains {
-                        $0.path("persistentVolumeClaim", "claimName")?.stringValue == claim.name
-                    }
+                    && pod.names(claim: claim.name)
             }
             memory.claimUsers[claim.uid] = users.map(\.uid)
         }

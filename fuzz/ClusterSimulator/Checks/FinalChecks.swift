@@ -60,10 +60,8 @@ extension ClusterSimulation {
             {
                 return nil
             }
-            let isInUse: Bool = view.all(.pod, in: object.namespace).contains { pod in
-                (pod.spec["volumes"]?.elements ?? []).contains {
-                    $0.path("persistentVolumeClaim", "claimName")?.stringValue == object.name
-                }
+            let isInUse: Bool = view.all(.pod, in: object.namespace).contains {
+                $0.names(claim: object.name)
             }
             return isInUse ? nil : "is still being deleted, with \(object.finalizers)"
         }
@@ -142,6 +140,14 @@ extension ClusterSimulation {
         if pod.hasEnded {
             if !pod.finalizers.isEmpty { return "has ended and keeps \(pod.finalizers)" }
             return real?.runs == true ? "is \(pod.phase) and runs" : nil
+        }
+        // Only a pod with a node protects its claim, and only a controller would make a new one.
+        if let claim: String = memory.takenClaims[pod.uid], pod.controllerOwner == nil,
+            view.object(.persistentVolumeClaim, pod.namespace, claim) == nil
+        {
+            let reason: String? = pod.condition("PodScheduled")?["message"]?.stringValue
+            let waits: Bool = host == nil && reason?.contains("\"\(claim)\" not found") == true
+            return waits ? nil : "does not wait for its deleted claim: \(pod.status)"
         }
         guard let real, let container = real.containers.last(where: { $0.state == .running }) else {
             let reason: JSON? = pod.status["containerStatuses"]?[0]?["state"]
