@@ -52,6 +52,17 @@ import Testing
         #expect(driver.exited("t", code: 137) == [.stopContainer(id: "s0", graceSeconds: 2)])
     }
 
+    @Test func `A sidecar does not wait for an ephemeral container`() {
+        let more: JSON = [
+            "initContainers": [["name": "s", "image": "i", "restartPolicy": "Always"]],
+            "ephemeralContainers": [["name": "e", "image": "i"]],
+        ]
+        let pod = PodBuilder.pod("p", more: more)
+        var driver: Driver = running(pod)
+        #expect(delete(pod, &driver).stops == ["c0", "e0"])
+        #expect(driver.exited("c", code: 0).stops == ["s0"])
+    }
+
     @Test func `A hook that fails or uses up the grace period leaves two seconds`() {
         let pod = PodBuilder.pod("p", containers: [hooked("c")])
         var driver: Driver = running(pod)

@@ -31,8 +31,12 @@ look() {
   mv "/out/$NAME.new" "/out/$NAME.facts"
 }
 await() { until "$@"; do sleep 0.3; done; }
+is_signalled() { sed '1,/^step delete/d' /out/log | grep -q "^$1 signal"; }
 stop() {
-  trap '' TERM USR1; note signal "$1"; : >"/out/$NAME.live"
+  trap '' TERM USR1
+  # A sidecar's signal must not wait for a debugger's end.
+  if test -e /out/deleted && test -n "$FOLLOWS"; then await is_signalled "$FOLLOWS"; fi
+  note signal "$1"; : >"/out/$NAME.live"
   # A sidecar's hook must not wait for this container's end.
   test ! -e /out/deleted || for other in $AWAITS; do await grep -q "^$other preStop" /out/log; done
   # The kernel kills a debugger with its target, which would race with the agent's signal to it.

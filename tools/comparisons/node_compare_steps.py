@@ -272,6 +272,9 @@ class Attempt:
         target = name if self.scenario.seed % 2 else ""
         own = {"NAME": "debug", "ROLE": "stubborn" if self.scenario.is_stubborn else "serves",
                "STOP_CODE": "0", "TARGET": target}
+        sidecars = [one for one in twin.running() if one.startswith("side")]
+        if sidecars and not target.startswith("main"):
+            own["FOLLOWS"] = target or sidecars[0]
         container = {
             "name": "debug", "image": PLAIN,
             "env": [{"name": key, "value": value} for key, value in own.items()],

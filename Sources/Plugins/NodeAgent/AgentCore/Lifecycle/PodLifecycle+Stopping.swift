@@ -13,7 +13,7 @@ extension PodLifecycle {
         for index in records.indices where !records[index].description.isInit {
             actions += stop(index, now: now)
         }
-        let haveMainsEnded: Bool = records.allSatisfy { $0.description.isInit || !$0.isActive }
+        let haveMainsEnded: Bool = records.allSatisfy { !$0.description.isMain || !$0.isActive }
         let next: Int? = records.lastIndex { $0.description.isInit && $0.isActive }
         for index in records.indices where records[index].description.isInit {
             let isNext: Bool = haveMainsEnded && index == next
