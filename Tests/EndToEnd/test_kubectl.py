@@ -218,6 +218,14 @@ spec: {replicaz: 1, selector: {matchLabels: {a: b}}, template: {metadata: {label
         finally:
             self.cluster.etcdctl("del", "/registry/configmaps/default/garbage")
 
+    def test_11_status_names_what_a_damaged_pod_keeps_it_from_checking(self):
+        key = "/registry/pods/default/garbage"
+        self.cluster.etcdctl("put", key, "not an object")
+        self.addCleanup(self.cluster.etcdctl, "del", key)
+        done = run([MARTLET, "status", "--data-dir", self.cluster.directory], check=False)
+        self.assertEqual(done.code, 1, done)
+        self.assertRegex(done.out, f"{key}.*; not checked: nodes, .*sandboxes.*releases")
+
     def test_12_agent_killed_leaves_pods(self):
         before = {p["metadata"]["name"]: p["status"]["containerStatuses"][0]["containerID"]
                   for p in self.running("app=web", 2)}

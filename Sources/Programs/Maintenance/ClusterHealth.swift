@@ -86,7 +86,10 @@ package struct ClusterHealth: Sendable {
             checks.append(
                 await check("releases") { try await Self.releases(of: faults.nodes, directory) })
         } catch {
-            checks.append(await check("nodes") { throw error })
+            let skipped = ClusterFaults.Area.allCases.map(\.rawValue).joined(separator: ", ")
+            let detail: String =
+                "\(CommandError(wrapping: error).message); not checked: \(skipped), releases"
+            checks.append(Check(name: "nodes", isHealthy: false, detail: detail))
         }
         if checks[0].isHealthy {
             checks.append(await check("settings") { try await Self.settings(directory) })
