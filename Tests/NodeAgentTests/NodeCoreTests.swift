@@ -18,13 +18,15 @@ import Testing
         return pod
     }
 
+    private static let deviceClaim: JSON = ["name": "gpu", "resourceClaimName": "gpu"]
+
     /// Each with whether it starts after a reboot without a server.
     private static let saved: [(pod: Object, isSafe: Bool)] = [
         (CoreFixture.pod("plain"), true), (CoreFixture.pod("local", claims: ["local"]), true),
         (member("pinned", claims: ["local"]), true), (member("free"), false),
         (CoreFixture.pod("attached", claims: ["disk"]), false),
         (CoreFixture.pod("task", more: ["restartPolicy": "OnFailure"]), false),
-        (CoreFixture.pod("claimed", more: ["resourceClaims": []]), false),
+        (CoreFixture.pod("claimed", more: ["resourceClaims": [deviceClaim]]), false),
     ]
 
     @Test(arguments: 0..<7, OfflineStart.allCases)
