@@ -6,6 +6,20 @@ limits() {
     (cd "$1" && cat memory.{max,swap.max} ../{memory.max,cpu.max,cpu.weight} ../../{.,..}/cpu.weight) | xargs
 }
 
+# node_uses PATTERN: of its millicores.
+node_uses() {
+    local table
+    table=$(kubectl top node) && echo "$table" && grep -qE " ${1}m .* [1-9][0-9]*Mi " <<<"$table"
+}
+
+# The kernel counts a node's CPU time in ticks, and an idle node may have none in a short window.
+check_node_usage() {
+    node_uses '[0-9]+'
+    systemd-run --unit busy sha256sum /dev/zero
+    eventually node_uses '([5-9][0-9]|10[0-9])[0-9]'
+    systemctl stop busy
+}
+
 check_limits() {
     step "a pod's limits are systemd's, and outlast a reload"
     start_pod limited
@@ -30,7 +44,7 @@ check_limits() {
     eventually is_ready
     step "kubectl top"
     eventually kubectl top pod limited
-    kubectl top node | grep -E ' [1-9][0-9]*m .* [1-9][0-9]*Mi '
+    check_node_usage
     expect "${wanted//67108864/134217728}" limits "$folder"
     expect "$before" containers
     kubectl delete pod limited
