@@ -1,10 +1,11 @@
 """The archive of a store that is written fast: the log goes as soon as the archive has it, and not before."""
 
 import glob
+import json
 import pathlib
 import unittest
 
-from cluster import DUMP, MARTLET, Cluster, run, wait_for
+from cluster import DUMP, ETCDCTL, MARTLET, Cluster, run, wait_for
 from wire import Connection, field, fields, put
 
 
@@ -29,12 +30,23 @@ class FastWritesTests(unittest.TestCase):
         header, = fields(bytes(answer[5:]))[1]
         return fields(header)[3][0]
 
+    def await_archive(self):
+        status, = json.loads(run([ETCDCTL, f"--endpoints=127.0.0.1:{self.cluster.store_port}",
+                                  "endpoint", "status", "-wjson"]).out)
+        folder = pathlib.Path(self.cluster.directory, "snapshots")
+        wait_for("the archive", lambda: any(
+            int(file.stem[-16:], 16) >= status["Status"]["raftIndex"]
+            for file in folder.glob("*.entries")))
+
     def test_every_revision_can_be_had_back(self):
         """The log lets go of 128 MB at a time, of which several come between two looks of the archiver."""
         segments = self.cluster.directory + "/replica-1/log/*.wal"
         first = min(glob.glob(segments))
         revisions = []
         for number in range(self.PUTS):
+            # A stop archives the last entries, but does not wait for a large backlog.
+            if number == self.PUTS - 1:
+                self.await_archive()
             revisions.append(self.put(number))
             if number % 20 == 19:
                 self.connection.call("/etcdserverpb.KV/Compact", field(1, revisions[-1]))

@@ -104,6 +104,8 @@ class BackupTests(unittest.TestCase):
                 return Metrics(response.read().decode())
         name = "martlet_backup_last_success_timestamp_seconds"
         wait_for("an upload", lambda: scrape().value(name, target="remote") > 0)
+        # A scrape shows the examination that an earlier one began.
+        wait_for("an examination", lambda: "martlet_cluster_faults" in scrape().types)
         metrics = scrape()
         used = re.findall(r"\b(?:martlet|etcd)_\w+", (ROOT / "examples/alerts.yaml").read_text())
         self.assertIn(name, used)

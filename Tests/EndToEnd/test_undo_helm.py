@@ -132,7 +132,8 @@ class Releases(RewindTools, unittest.TestCase):
         self.deploy("split", extras("good")[:1])
         good = self.state("split")
         change = self.deploy("split", extras("bad")[:4])
-        pending = self.get("-n split ingress web")["metadata"]["resourceVersion"]
+        # Only Helm writes the Secret. The Ingress may get its status after the upgrade has ended.
+        pending = self.get("-n split secret login")["metadata"]["resourceVersion"]
         self.refused(f"undo -n split --to {pending} -y", f"rewind to {change - 1}, which is before")
         self.helm("split", "uninstall web")
         self.refused(f"undo --change {change} -y", "was uninstalled later")

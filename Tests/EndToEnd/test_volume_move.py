@@ -230,3 +230,5 @@ class MoveTests(unittest.TestCase):
             release()
             self.assertIn("nothing was moved: node node-2", command.stdout.read())
         self.assertEqual(self.runs_with_every_row("bare"), "node-1")
+        # Only a running agent ends its pods when the cluster stops.
+        wait_for("the next agent", lambda: self.kubectl("exec stop -- true"))
