@@ -59,10 +59,15 @@ import Testing
         for index in 0..<20 {
             _ = await cluster.ask("M\(index)", "\(C.pods)/a/say%22\(index)", peer: nil)
         }
-        let lines = await cluster.ask("GET", "/metrics").text.split(separator: "\n")
-        let series = lines.filter { $0.hasPrefix("apiserver_request_total") }
-        #expect(series.count == 1)
-        #expect(series.first?.hasSuffix(#"subresource="",verb="OTHER",version=""} 20"#) == true)
+        let all =
+            #"apiserver_request_total{code="403",group="",resource="",scope="","#
+            + #"subresource="",verb="OTHER",version=""} 20"#
+        let lines = try await cluster.metrics(showing: all).split(separator: "\n")
+        // The requests for the page itself are the only ones with GET.
+        let series = lines.filter {
+            $0.hasPrefix("apiserver_request_total") && !$0.contains(#"verb="GET""#)
+        }
+        #expect(series == [all[...]])
     }
 
     @Test func warningsAreLimited() async throws {

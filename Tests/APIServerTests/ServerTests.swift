@@ -68,13 +68,7 @@ import Testing
         let series =
             "apiserver_request_total{code=\"200\",group=\"\",resource=\"pods\","
             + "scope=\"namespace\",subresource=\"\",verb=\"LIST\",version=\"v1\"} 1"
-        // A request is counted after its answer has been sent.
-        var page = await cluster.ask("GET", "/metrics").text
-        for _ in 0..<1000 {
-            if page.contains(series) { break }
-            try await Task.sleep(for: .milliseconds(10))
-            page = await cluster.ask("GET", "/metrics").text
-        }
+        let page = try await cluster.metrics(showing: series)
         #expect(page.contains(series))
     }
 

@@ -67,6 +67,17 @@ final class TestCluster: Sendable {
         return await stream.answer()
     }
 
+    /// Waits for the text, because a request is counted after its answer has been sent.
+    func metrics(showing text: String) async throws -> String {
+        var page = await ask("GET", "/metrics").text
+        for _ in 0..<1000 {
+            if page.contains(text) { break }
+            try await Task.sleep(for: .milliseconds(10))
+            page = await ask("GET", "/metrics").text
+        }
+        return page
+    }
+
     /// Asks for something that goes on, such as a watch.
     func begin(
         _ method: String, _ target: String, bytes: Bytes = [], type: String = "application/json",
