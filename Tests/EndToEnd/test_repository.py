@@ -198,7 +198,11 @@ class ServerTests(unittest.TestCase):
         on(s2)("config set backup-every 20s")
         wait_for("a copy", lambda: "s1 is saving" in health(on(s2))["detail"], seconds=120)
         s1.reboot()
-        wait_for("another writer", lambda: "s2 wrote" in str(at_rest(on(s2))), seconds=240, every=1)
+        try:
+            wait_for("another writer", lambda: "s2 wrote" in str(at_rest(on(s2))),
+                     seconds=240, every=1)
+        except AssertionError as error:
+            raise AssertionError(health(on(s2))) from error
         self.assertFalse(health(on(s2))["healthy"])
         self.assertIn("claim default/data on s1: missing", health(on(s2))["detail"])
         for host in s2, witness:
