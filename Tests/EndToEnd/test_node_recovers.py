@@ -98,13 +98,13 @@ class Images(PodTools, unittest.TestCase):
 
     @unittest.skipUnless(os.environ.get("MARTLET_TEST_LONG"), "runs with tools/test --long")
     def test_a_stalled_mirror_is_tried_last(self):
-        for name in "first", "later":
+        for name in "first", "next":
             self.hub.push(name + ":1", Image({name: "x"}))
         self.create(pod("first", container("true", image="two.test/first:1")))
         self.until("first", lambda: self.status("first")["phase"] == "Succeeded", 240)
-        self.create(pod("later", container("echo ran", image="two.test/later:1")))
-        self.assertEqual(self.output("later"), "ran\n")
-        self.assertNotIn("Failed", self.events("later"))
+        self.create(pod("next", container("echo ran", image="two.test/next:1")))
+        self.assertEqual(self.output("next"), "ran\n")
+        self.assertNotIn("Failed", self.events("next"))
 
 
 class Clock(PodTools, unittest.TestCase):

@@ -15,6 +15,8 @@ from test_rewind import HELM, RewindTools
 
 SEEDS = int(os.environ.get("MARTLET_TEST_HELM_SEEDS",
                            40 if os.environ.get("MARTLET_TEST_LONG") else 4))
+# Each seed plays its story twice.
+EXTRA_SECONDS = 30 * SEEDS
 KINDS = "configmaps,secrets,services,deployments,ingresses,clusterroles,roles"
 OWN = "{{ .Release.Namespace }}"
 
