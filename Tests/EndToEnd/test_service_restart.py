@@ -161,6 +161,22 @@ class Service(unittest.TestCase):
         os.kill(containerd, signal.SIGKILL)
         self.until("another containerd", lambda: self.pids()[1] != containerd)
 
+    def test_1_the_new_network_process_takes_all_new_connections(self):
+        """The old one would cut those that reach it just as it closes its ports."""
+        network, _ = self.begin_restart()
+        serving = self.node.data / "network/serving.lock"
+        self.until("the old network process waits", lambda: serving.exists() and self.node.run(
+            "flock", str(self.node.data / "network.lock"), "true"))
+        os.kill(network, signal.SIGSTOP)
+        try:
+            self.node.start().ready()
+            self.until("it is relieved", lambda: not serving.exists())
+            for _ in range(20):
+                self.client.visit()
+        finally:
+            os.kill(network, signal.SIGCONT)
+        self.until("its end", lambda: is_gone(network))
+
     def test_2_a_runtime_class_chooses_crun(self):
         self.server.kubectl("create", "-f", "-", input=json.dumps({
             **resource("RuntimeClass", "light", handler="crun"), "apiVersion": "node.k8s.io/v1"}))

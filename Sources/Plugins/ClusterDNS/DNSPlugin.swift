@@ -59,9 +59,12 @@ public struct DNSPlugin: Sendable {
         }.get()
     }
 
+    /// Nil if only the UDP port could be bound.
+    package var tcpListener: (any Channel)? { listeners.dropFirst().first }
+
     /// Closes the TCP port. Open connections and the UDP port are still served.
     public func stopAccepting() async {
-        for listener in listeners.dropFirst() { try? await listener.close() }
+        try? await tcpListener?.close()
     }
 
     public func stop() async {

@@ -66,8 +66,10 @@ struct HostNetwork: Sendable {
         hasView.withLock { $0 = true }
     }
 
-    /// Accepts no more connections, and gives the requests that are under way time to end.
+    /// Gives the handshakes, and then the requests, that are under way time to end. New
+    /// connections already go to the successor.
     func drain() async {
+        try? await Task.sleep(for: .seconds(1))
         try? await relay?.close()
         await dns.withLock { $0 }?.stopAccepting()
         try? await Task.sleep(for: .seconds(2))
@@ -147,8 +149,16 @@ struct HostNetwork: Sendable {
                     IPAddress(server.host).map { AddressPort($0, server.port) }
                 }
             }
+            await takeNewConnections(relay)
         } catch {
             process.warn("pods cannot reach the API: cannot listen on \(address): \(error)")
+        }
+    }
+
+    private func takeNewConnections(_ listener: (any Channel)?) async {
+        guard process.sharesPorts, let listener else { return }
+        do { try await SharedPort.preferLater(listener) } catch {
+            process.log.warning("a restart may cut connections that are just opening: \(error)")
         }
     }
 
@@ -172,6 +182,7 @@ struct HostNetwork: Sendable {
                         ? given : given + DNSUpstream.ofHost().filter { $0.address != address }
                 }, log: log)
             dns.withLock { $0 = started }
+            await takeNewConnections(started.tcpListener)
         } catch {
             process.warn("cluster DNS is off: cannot listen on \(address):53: \(error)")
         }
