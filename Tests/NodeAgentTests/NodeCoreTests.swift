@@ -51,6 +51,24 @@ import Testing
         #expect(next.take() == ["start free"])
     }
 
+    @Test(arguments: [false, true], [false, true])
+    mutating func `A pod that is bound again after a restore waits for its removal`(
+        wasDeleted: Bool, isDeletedAgain: Bool
+    ) {
+        let pod: Object = CoreFixture.pod("a", claims: ["disk"])
+        node.feed(.pod(pod))
+        node.holds = ["unpublish"]
+        if wasDeleted { node.delete("a") }
+        node.feed(.listing)
+        node.feed(.listed(uids: []))
+        node.feed(.pod(pod))
+        if isDeletedAgain { node.delete("a") }
+        #expect(node.take() == ["stage", "publish", "start a", "unpublish"])
+        node.answer()
+        let again: [String] = isDeletedAgain ? [] : ["stage", "publish", "start a"]
+        #expect(node.take() == ["unstage"] + again)
+    }
+
     @Test mutating func `A saved pod that the server does not list gives its volume back`() {
         node.feed(.pod(CoreFixture.pod("a", claims: ["disk"])))
         var rebooted: CoreFixture = node.successor(boot: "next")

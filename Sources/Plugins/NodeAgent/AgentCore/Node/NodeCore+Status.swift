@@ -77,7 +77,7 @@ extension NodeCore {
     private mutating func stored(_ pod: Object, over entry: Entry) {
         pods[pod.uid]?.writeFailures = 0
         if entry.object.revision < pod.revision {
-            roster.confirm(pod.uid)
+            if !entry.lifecycle.isObjectGone { roster.confirm(pod.uid) }
             take(pod)
         } else if entry.object.revision == pod.revision {
             // The stored form of this status may differ; that is no reason to write it again.

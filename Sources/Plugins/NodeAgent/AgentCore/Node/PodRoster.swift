@@ -29,7 +29,8 @@ public struct PodRoster: Sendable {
     public static let firstListMilliseconds: UInt64 = 5_000
 
     public private(set) var hasListed: Bool = false
-    /// The pods that the list under way has not shown yet.
+    /// The known pods that the latest list has not shown. The watch may still bring one back: a
+    /// restore can undo a pod's binding, and the scheduler can choose this node again.
     private var unconfirmed: Set<String> = []
     /// Pods that a restore has brought back while they are being removed, by uid.
     private var revived: [String: Object] = [:]
@@ -48,10 +49,10 @@ public struct PodRoster: Sendable {
     /// The list is complete. Returns those of the known pods that are to be removed, in order.
     public mutating func endList(stored: Set<String>, known: some Sequence<String>) -> [String] {
         hasListed = true
-        unconfirmed = []
+        unconfirmed = Set(known).subtracting(stored)
         revived = revived.filter { stored.contains($0.key) }
         if ClusterMutant.isOn(.listKeepsDeletedPods) { return [] }
-        return known.filter { !stored.contains($0) }.sorted()
+        return unconfirmed.sorted()
     }
 
     /// Which of the pods that an earlier agent saved are to run now that the first list is overdue.
