@@ -25,6 +25,7 @@ package actor HostMembership {
     private let rotation: Int
     /// Whether a server knows that all processes of this host work with them.
     private var isRotationReported: Bool = false
+    private var witnessTurn: WitnessTurn = WitnessTurn()
     private var lastFailure: String = ""
     private var onRemoval: (@Sendable () async -> Void)?
     private var leaving: Task<Void, Never>?
@@ -197,6 +198,7 @@ package actor HostMembership {
     private var isBehind: Bool {
         let others: [Int] = servers.all.filter { !["", host.identity.name].contains($0.name) }
             .map { $0.rotation ?? 0 }
+        if host.isWitness { return witnessTurn.isDue(own: rotation, servers: others, now: .now()) }
         return (host.identity.role == .agent ? others.max() : others.min()) ?? 0 > rotation
     }
 
