@@ -316,8 +316,14 @@ class HostTests(unittest.TestCase):
         [rows] = new.data.glob("restored-volumes/a1/*/rows")
         self.assertEqual(rows.read_text(), "row\n")
         new.run("martlet", "node", "remove", "a1")
-        self.assertIn("claim default/data on a1: saved: as restored from an earlier backup",
-                      new.run("martlet", "backup", "save", "next", "--with-volumes").out)
+        origin = new.output.split("taken from ")[1].split()[0].split("/")[-1]
+        remark = f"default/data on a1: saved: as restored from an earlier backup, {origin} of 2"
+        self.assertIn(remark, new.run("martlet", "backup", "save", "next", "--with-volumes").out)
+        new.stop()
+        third = self.lan.add("third").start(
+            "server", "--cluster-init", "--restore", str(new.home / "next")).ready()
+        self.assertIn(remark, third.output)
+        self.assertIn(remark, third.run("martlet", "backup", "save", "last", "--with-volumes").out)
 
     @unittest.skipUnless(PREVIOUS, "MARTLET_TEST_PREVIOUS names an earlier martlet")
     def test_an_agent_of_the_previous_release(self):

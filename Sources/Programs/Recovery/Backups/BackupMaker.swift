@@ -54,16 +54,11 @@ package struct BackupMaker: Sendable {
             (try? Files.volumeNames(in: directory.storagePath(node)))?.isEmpty != true
         }
         return inventory.nodes.union(used + restored).sorted().flatMap { node in
-            func folder(_ path: String, remark: String?, skipsCommands: Bool = false)
+            func folder(_ path: String, read: @escaping ([String]) -> VolumeEvent.Source)
                 -> VolumeCollector.Supplier
             {
                 VolumeCollector.Supplier(node: node) { held in
-                    let names: [String] = try Files.volumeNames(in: path).filter {
-                        !held.contains($0)
-                    }
-                    let events = VolumeEvent.live(names, in: path, remark: remark)
-                    return skipsCommands
-                        ? inventory.notingSkippedCommands(in: events, on: node) : events
+                    read(try Files.volumeNames(in: path).filter { !held.contains($0) })
                 }
             }
             let isOwn: Bool = ownNodes.contains(node)
@@ -77,12 +72,16 @@ package struct BackupMaker: Sendable {
             }
             if isOwn {
                 let remark: String? = isRunning || server != nil ? "read without its agent" : nil
+                let path = directory.storagePath(node)
                 found.append(
-                    folder(directory.storagePath(node), remark: remark, skipsCommands: true))
+                    folder(path) {
+                        inventory.notingSkippedCommands(
+                            in: VolumeEvent.live($0, in: path, remark: remark), on: node)
+                    })
             }
             if restored.contains(node) {
                 let path: String = RestoredVolumes.folder(of: node, in: directory)
-                found.append(folder(path, remark: "as restored from an earlier backup"))
+                found.append(folder(path) { VolumeOrigins.events($0, in: path) })
             }
             return found
         }

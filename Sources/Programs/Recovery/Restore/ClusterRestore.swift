@@ -171,6 +171,9 @@ package struct ClusterRestore {
             try volumes.unpackWaiting(
                 from: backup, storeBytes: files.reduce(0) { $0 + Files.usedBytes($1) })
             volumes.complete(stored.claims, from: others) { try source.open($0).path }
+            let created = try BackupReader(backup).header.createdMilliseconds
+            let made = WallTime(seconds: Int64(clamping: created / 1_000))
+            volumes.recordOrigins(main: VolumeOrigins.describe(origin, made: made))
         }
 
         try install(staging, beside: present)

@@ -115,7 +115,7 @@ package enum RestoredVolumes {
                 try Files.rename("\(folder)/\(volume)", to: "\(folder)/.\(volume)")
                 return Files.remove("\(folder)/.\(volume)")
             }
-            Files.remove(folder + problemName)
+            for name in [problemName, VolumeOrigins.fileName] { Files.remove(folder + name) }
             guard unsafe rmdir(folder) != 0, errno != ENOENT else { return }
             try Files.rename(folder, to: folder + unusedSuffix)
         }

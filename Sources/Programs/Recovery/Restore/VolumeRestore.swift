@@ -18,6 +18,8 @@ package struct VolumeRestore {
     /// What the backup's list says of the others, and what applies to those that it does not name.
     private var listed: [VolumePlace: VolumeOutcome] = [:]
     private var unlisted: String = "a snapshot holds no volumes"
+    /// Of the volumes that come from other backups.
+    private var origins: [VolumePlace: String] = [:]
     private var unreadable: [String] = []
     private var leftOut: [VolumePlace: String] = [:]
     private var storeBytes: UInt64 = 0
@@ -102,6 +104,24 @@ package struct VolumeRestore {
                 unreadable.append("passed over \(candidate.name): \(error)")
             }
             adopt(unpacked, remark: "taken from \(candidate.name) of \(candidate.time.rfc3339)")
+            for place in unpacked.volumes.keys {
+                origins[place] = VolumeOrigins.describe(candidate.name, made: candidate.time)
+            }
+        }
+    }
+
+    /// Notes beside the other hosts' volumes which backup each is from.
+    ///
+    /// - Parameter main: describes the backup that the store is restored from.
+    func recordOrigins(main: String) {
+        var ofNode: [String: [String: String]] = [:]
+        for (place, outcome) in restored where !unpacker.isOwn(place.node) {
+            ofNode[place.node, default: [:]][place.name] =
+                VolumeOrigins.inherited(from: outcome.remark) ?? origins[place] ?? main
+        }
+        for (node, known) in ofNode {
+            // They only add to a remark, so a full disk must not fail the restore here.
+            try? VolumeOrigins.write(known, in: RestoredVolumes.folder(of: node, in: staging))
         }
     }
 
