@@ -4,6 +4,7 @@ extension Raft {
     /// Sends every member what it lacks, as far as its window allows and one Ready takes.
     mutating func sendAppends(postponing: Bool = true) {
         for slot in peers.indices where !postponing || !mayPostponeAppend(slot) {
+            guard hasCommittedInTerm || !isPlainLearner(peers[slot].id) else { continue }
             var bytes = 0
             while bytes < configuration.readyBytesMax,
                 peers[slot].wantsAppend(
@@ -13,6 +14,13 @@ extension Raft {
             }
             if isHeldByBytes(peers[slot]) { tally.heldAppends += 1 }
         }
+    }
+
+    /// Such a member gets no entries before a quorum has one of this term. With a newer log than
+    /// the voters', it would refuse its vote to a former leader that holds its promotion, and it
+    /// cannot stand for election itself.
+    private func isPlainLearner(_ member: UInt64) -> Bool {
+        membership.learners.contains(member) && !membership.isVoter(member)
     }
 
     /// The appends that were postponed, and any other message that may leave now. For a shell that
