@@ -12,10 +12,10 @@
 
 enum { damaged_blocks_max = 1000 };
 
-void *martlet_roots_new(void) {
+void *martlet_roots_new(bool any_ends_chain) {
     X509_STORE *store = X509_STORE_new();
     if (store == NULL) abort();
-    X509_STORE_set_flags(store, X509_V_FLAG_PARTIAL_CHAIN);
+    if (any_ends_chain) X509_STORE_set_flags(store, X509_V_FLAG_PARTIAL_CHAIN);
     return store;
 }
 
@@ -64,6 +64,14 @@ void martlet_roots_add_folder(void *roots, const char *path) {
         martlet_roots_add_file(roots, file);
     }
     closedir(folder);
+}
+
+bool martlet_roots_are_authorities(void *roots) {
+    STACK_OF(X509_OBJECT) *all = X509_STORE_get0_objects(roots);
+    for (size_t index = 0; index < sk_X509_OBJECT_num(all); index++) {
+        if (!X509_check_ca(X509_OBJECT_get0_X509(sk_X509_OBJECT_value(all, index)))) return false;
+    }
+    return true;
 }
 
 /// BoringSSL lets any trusted certificate issue others, also one that is only a peer's own.

@@ -88,10 +88,9 @@ package struct ClientTLS: Sendable {
         }
         let expected: String? = names == .serverName ? serverName ?? "" : nil
         let reporter = ObjectionReporter()
-        let check: NIOSSLCustomVerificationCallback = { shown, verdict in
-            let chain: [Bytes] = (try? shown.map { try $0.toDERBytes() }) ?? []
+        let check: NIOSSLCustomVerificationCallback = TLSEndpoint.check { chain in
             reporter.objection = roots.objection(to: chain, name: expected)
-            verdict.succeed(reporter.objection == nil ? .certificateVerified : .failed)
+            return reporter.objection
         }
         try pipeline.addHandlers(
             NIOSSLClientHandler(

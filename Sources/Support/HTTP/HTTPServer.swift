@@ -53,7 +53,7 @@ public final class HTTPServer: Sendable {
                     if let tlsContext, let nodeGroup {
                         try pipeline.addHandler(NodeSorter(core, nodeGroup, tls: tlsContext))
                     } else if let tlsContext {
-                        try pipeline.addHandler(NIOSSLServerHandler(context: tlsContext()))
+                        try pipeline.addHandler(tlsContext().accepting())
                     }
                     try pipeline.addHandler(ProtocolSelector(core, isTLS: tlsContext != nil))
                 }

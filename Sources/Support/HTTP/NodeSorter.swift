@@ -18,11 +18,11 @@ final class NodeSorter: ChannelInboundHandler, RemovableChannelHandler {
 
     private let server: HTTPServerCore
     private let group: any EventLoopGroup
-    private let tls: @Sendable () -> NIOSSLContext
+    private let tls: @Sendable () -> TLSEndpoint
 
     init(
         _ server: HTTPServerCore, _ group: any EventLoopGroup,
-        tls: @escaping @Sendable () -> NIOSSLContext
+        tls: @escaping @Sendable () -> TLSEndpoint
     ) {
         self.server = server
         self.group = group
@@ -43,7 +43,7 @@ final class NodeSorter: ChannelInboundHandler, RemovableChannelHandler {
             return context.close(promise: nil)
         }
         do {
-            try pipeline.addHandler(NIOSSLServerHandler(context: tls()), position: .after(self))
+            try pipeline.addHandler(tls().accepting(), position: .after(self))
         } catch {
             return context.fireErrorCaught(error)
         }
@@ -69,7 +69,7 @@ final class NodeSorter: ChannelInboundHandler, RemovableChannelHandler {
             .channelInitializer { [server, tls] channel in
                 channel.eventLoop.makeCompletedFuture {
                     try channel.pipeline.syncOperations.addHandlers(
-                        Replay(hello), NIOSSLServerHandler(context: tls()),
+                        Replay(hello), tls().accepting(),
                         ProtocolSelector(server, isTLS: true, isFromNode: true))
                 }
             }

@@ -2,11 +2,11 @@ import NIOSSL
 
 extension TLSServerOptions {
     /// Answers with the context for a new connection.
-    func contexts() throws(HTTPError) -> @Sendable () -> NIOSSLContext {
+    func contexts() throws(HTTPError) -> @Sendable () -> TLSEndpoint {
         try certificate.making(makeContext)
     }
 
-    private func makeContext(_ pair: TLSCertificate.Pair) throws(HTTPError) -> NIOSSLContext {
+    private func makeContext(_ pair: TLSCertificate.Pair) throws(HTTPError) -> TLSEndpoint {
         do {
             var configuration = TLSConfiguration.makeServerConfiguration(
                 certificateChain: try pair.chain(), privateKey: try pair.key())
@@ -29,7 +29,8 @@ extension TLSServerOptions {
                 configuration.trustRoots = .certificates(authority)
                 configuration.sendCANameList = true
             }
-            return try NIOSSLContext(configuration: configuration)
+            return try TLSEndpoint(
+                configuration, authorityPEM: clientCertificates == .none ? nil : clientAuthorityPEM)
         } catch let error as HTTPError {
             throw error
         } catch {

@@ -19,15 +19,24 @@ import Glibc
 
     /// Skips blocks that are no certificates. Throws if none is left.
     package init(pem: String) throws(HTTPError) {
-        unsafe store = martlet_roots_new()
+        unsafe store = martlet_roots_new(true)
         let bytes = Bytes(pem.utf8)
         guard unsafe martlet_roots_add(store, bytes, bytes.count) > 0 else {
             throw HTTPError(.tls, "the authority holds no PEM certificate")
         }
     }
 
+    /// Replaces NIOSSL's check for an authority that holds a peer's own certificate, which NIOSSL
+    /// would let issue others. As there, a chain must end self-signed. Nil if all are CAs.
+    init?(ifPinning pem: String) {
+        unsafe store = martlet_roots_new(false)
+        let bytes = Bytes(pem.utf8)
+        unsafe martlet_roots_add(store, bytes, bytes.count)
+        if unsafe martlet_roots_are_authorities(store) { return nil }
+    }
+
     private init(files: [String], folders: [String]) {
-        unsafe store = martlet_roots_new()
+        unsafe store = martlet_roots_new(true)
         for file in files where unsafe martlet_roots_add_file(store, file) > 0 { break }
         for folder in folders { unsafe martlet_roots_add_folder(store, folder) }
     }

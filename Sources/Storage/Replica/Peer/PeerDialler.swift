@@ -1,3 +1,4 @@
+import HTTP
 import NIOCore
 import NIOPosix
 import NIOSSL
@@ -21,9 +22,7 @@ struct PeerDialler: Sendable {
                 channel.eventLoop.makeCompletedFuture {
                     let pipeline = channel.pipeline.syncOperations
                     if let tls {
-                        try pipeline.addHandler(
-                            NIOSSLClientHandler(
-                                context: tls.contexts().client, serverHostname: nil))
+                        try pipeline.addHandler(tls.contexts().client.dialling())
                     }
                     try addHandlers(pipeline)
                 }

@@ -10,8 +10,8 @@ struct PeerTLS: Sendable {
     static let applicationProtocol = "martlet-peer/1"
 
     struct Contexts: Sendable {
-        let client: NIOSSLContext
-        let server: NIOSSLContext
+        let client: TLSEndpoint
+        let server: TLSEndpoint
     }
 
     /// Answers with those for a new connection.
@@ -45,7 +45,7 @@ extension PeerTLS.Contexts {
         listening.certificateVerification = .noHostnameVerification
         listening.minimumTLSVersion = .tlsv13
         listening.applicationProtocols = [PeerTLS.applicationProtocol]
-        client = try NIOSSLContext(configuration: dialling)
-        server = try NIOSSLContext(configuration: listening)
+        client = try TLSEndpoint(dialling, authorityPEM: authorityPEM)
+        server = try TLSEndpoint(listening, authorityPEM: authorityPEM)
     }
 }

@@ -77,7 +77,7 @@ final class PeerTransport: Sendable {
                 channel.eventLoop.makeCompletedFuture {
                     let pipeline = channel.pipeline.syncOperations
                     if let contexts {
-                        try pipeline.addHandler(NIOSSLServerHandler(context: contexts().server))
+                        try pipeline.addHandler(contexts().server.accepting())
                     }
                     guard let transport = owner.withLock({ $0 }) else {
                         throw PeerProtocolError("not started")
