@@ -48,6 +48,28 @@ import Testing
         #expect(fixture.core.knownSeconds(ofLease: 1) == 0)
     }
 
+    @Test(arguments: [false, true])
+    func aLateSnapshotCommitsOnlyAtAFollower(leads: Bool) throws {
+        let fixture = try CoreFixture()
+        let entries = [Entry(term: 1, index: 1, payload: [])]
+        try fixture.step([
+            fixture.message(.append(prevIndex: 0, prevTerm: 0, entries: entries, commit: 0))
+        ])
+        if leads {
+            try fixture.step([fixture.message(.timeoutNow)])
+            try fixture.step([fixture.message(from: 3, term: 2, .voteResponse(granted: true))])
+            try #require(fixture.core.raft?.role == .leader)
+        }
+        let members = (UInt64(1)...3).map {
+            ReplicaMember(id: $0, name: "replica-\($0)", peerHost: "", peerPort: Int($0))
+        }
+        let header = SnapshotHeader(
+            clusterID: 7, index: 1, term: 1, revision: 1, compactRevision: 0,
+            membership: ClusterMembers(initial: members).encoded())
+        try fixture.step([.snapshotReceived(from: 2, term: 1, path: "late", header)])
+        #expect(fixture.core.raft?.commitIndex == (leads ? 0 : 1))
+    }
+
     /// The locks of who is gone must come free under load too.
     @Test func leasesEndWhileManyWritesAreUnderWay() throws {
         let fixture = try CoreFixture { $0.campaignsAtOnce = true }

@@ -110,6 +110,8 @@ extension ReplicaCore {
         guard header.clusterID == settings.clusterID, memberID != 0,
             let members = try? ClusterMembers(decoding: header.membership)
         else { return try environment.removeSnapshot(path) }
+        // A leader has all that an earlier one can send, and commits only by its own quorum.
+        if let raft, raft.role == .leader, term <= raft.term { return }
         let meta = SnapshotMeta(
             index: header.index, term: header.term, membership: members.membership)
         snapshots.received[header.index] = (path, header)
