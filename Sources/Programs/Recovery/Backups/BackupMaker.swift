@@ -76,7 +76,7 @@ package struct BackupMaker: Sendable {
                 found.append(
                     folder(path) {
                         inventory.notingSkippedCommands(
-                            in: VolumeEvent.live($0, in: path, remark: remark), on: node)
+                            in: VolumeEvent.live($0, in: path) { _ in remark }, on: node)
                     })
             }
             if restored.contains(node) {

@@ -27,16 +27,8 @@ enum VolumeOrigins {
     /// Reads waiting volumes. One whose origin is unknown is still saved, with a shorter remark.
     static func events(_ names: [String], in folder: String) -> VolumeEvent.Source {
         let origins: [String: String]? = try? JoinCoding.decode(Files.load(folder + fileName))
-        var rest = names.map { name in
-            VolumeEvent.live(
-                [name], in: folder, remark: origins?[name].map { "\(remark), \($0)" } ?? remark)
-        }[...]
-        return {
-            while let source = rest.first {
-                if let event = try source() { return event }
-                rest.removeFirst()
-            }
-            return nil
+        return VolumeEvent.live(names, in: folder) { name in
+            origins?[name].map { "\(remark), \($0)" } ?? remark
         }
     }
 }

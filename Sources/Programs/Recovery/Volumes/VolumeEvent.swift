@@ -55,13 +55,14 @@ extension VolumeEvent {
         }
     }
 
-    package static func live(_ names: [String], in folder: String, remark: String? = nil) -> Source
-    {
+    package static func live(
+        _ names: [String], in folder: String, remark: @escaping (String) -> String? = { _ in nil }
+    ) -> Source {
         var rest: ArraySlice<String> = names[...]
         var current: Source?
         return {
             if let event: VolumeEvent = try current?() { return event }
-            current = rest.popFirst().map { live($0, in: folder, remark: remark) }
+            current = rest.popFirst().map { live($0, in: folder, remark: remark($0)) }
             return try current?()
         }
     }
