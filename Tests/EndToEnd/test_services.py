@@ -232,6 +232,28 @@ class SlowStop(unittest.TestCase):
         self.assertNotIn("10.96.", Services.rules())
 
 
+class RefusedPolicyRules(unittest.TestCase):
+    def test_the_policy_gets_a_warning_and_holds_once_the_kernel_takes_it(self):
+        require_isolated_root()
+        cluster = NetworkCluster()
+        self.addCleanup(cluster.close)
+        cluster.up()
+        a, b = cluster.pod("a"), cluster.pod("b")
+        b.wait("a", a.address, 8080)
+        # Only this process may change the table, which ends with it.
+        with subprocess.Popen(["nft", "-i"], stdin=subprocess.PIPE, stdout=subprocess.DEVNULL,
+                              bufsize=0) as owner:
+            owner.stdin.write(b"add table ip martlet-10.244.0.0-policy { flags owner; }\n")
+            wait_for("the table", lambda: "-policy" in run(["nft", "list", "tables"]).out)
+            cluster.kubectl("create", "--validate=false", "-f", "-", input=json.dumps({
+                "apiVersion": "networking.k8s.io/v1", "kind": "NetworkPolicy",
+                "metadata": {"name": "closed"}, "spec": {"podSelector": {}}}))
+            wait_for("the event", lambda: "nft failed" in cluster.kubectl(
+                "get", "events", "--field-selector",
+                "reason=NetworkPolicyNotEnforced,involvedObject.name=closed").out)
+        b.wait("dropped", a.address, 8080)
+
+
 class HeldLock(unittest.TestCase):
     def test_a_held_xtables_lock_is_an_error_and_updates_go_on(self):
         require_isolated_root()

@@ -78,6 +78,20 @@ struct PolicyCompilerTests {
         return object(.networkPolicy, "a", name, spec)
     }
 
+    @Test func `A failure to write rules concerns the policies that select local pods`() {
+        var world = World()
+        let local = pod("a", "local", app: "a", node: 1, last: 2)
+        for object in [local, pod("b", "remote", app: "a", node: 2, last: 2)] {
+            world.put(object)
+            world.put(policy(object.namespace, peer: ["podSelector": selector]))
+        }
+        let events = world.compiler.lapses(on: "node-1", "no nft")
+        #expect(events.map(\.uid) == ["a/p"])
+        #expect(events.first?.message.hasSuffix("node-1: no nft") == true)
+        world.put(local, exists: false)
+        #expect(world.compiler.lapses(on: "node-1", "no nft").isEmpty)
+    }
+
     @Test func `A change compiles only the namespaces whose rules it alters`() {
         var world = World()
         let steps: [(Object, Set<String>)] = [
@@ -150,6 +164,7 @@ struct PolicyCompilerTests {
             fresh.apply(records: records)
             fresh.compile()
             try #require(PolicyScript.Content(world.compiler) == PolicyScript.Content(fresh))
+            try #require(Set(world.compiler.lapses(on: "", "")) == Set(fresh.lapses(on: "", "")))
             seen.insert(world.peers + world.rules.sorted())
         }
         #expect(seen.count > 30)

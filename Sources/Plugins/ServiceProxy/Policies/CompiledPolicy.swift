@@ -101,6 +101,13 @@ struct CompiledPolicy {
         return event
     }
 
+    func lapse(on nodes: String, _ cause: String) -> EventRecord {
+        var event: EventRecord = warning
+        event.reason = "NetworkPolicyNotEnforced"
+        event.message = "The policy may not hold for pods that already run on \(nodes): \(cause)"
+        return event
+    }
+
     /// Whether an egress rule allows TCP to this port of a host.
     func allowsEgress(to target: AddressPort) -> Bool {
         destinations.contains { blocks, ports in

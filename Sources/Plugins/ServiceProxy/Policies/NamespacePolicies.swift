@@ -21,6 +21,8 @@ struct NamespacePolicies {
     /// Whether the memory budget refuses a policy, whose groups are then not kept.
     private var lacksMemory: Bool = false
     private(set) var refusals: [EventRecord] = []
+    /// The policies that select a pod of this host.
+    private(set) var selecting: [CompiledPolicy] = []
 
     init(family: IPFamily) { self.family = family }
 
@@ -60,13 +62,14 @@ struct NamespacePolicies {
         var used: [String: PodGroup] = [:]
         var members: Int = 0
         var unclaimed = Set(memory?.objects(in: namespace) ?? [])
-        (refusals, lacksMemory) = ([], false)
+        (refusals, selecting, lacksMemory) = ([], [], false)
         for (policy, excess) in rank() {
             if let excess { refusals.append(policy.refusal(excess)) }
             let selected: [IPAddress] = pods.compactMap { address, pod in
                 pod.labels.map { labels in policy.subjects.selector.matches { labels[$0] } } == true
                     ? address : nil
             }
+            if !selected.isEmpty { selecting.append(policy) }
             for direction in policy.entries.keys {
                 isolated[direction, default: []].formUnion(selected)
                 isolated[direction]?.formUnion(pods.filter { $0.value.labels == nil }.keys)

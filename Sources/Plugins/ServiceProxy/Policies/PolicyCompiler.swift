@@ -53,6 +53,11 @@ package struct PolicyCompiler {
     /// Local addresses that other hosts still take for another pod's.
     package var contested: Set<IPAddress> { book.contested }
 
+    /// An event for each policy that selects a pod of this host, whose rules do not work.
+    package func lapses(on nodes: String, _ cause: String) -> [EventRecord] {
+        policies.values.flatMap(\.selecting).map { $0.lapse(on: nodes, cause) }
+    }
+
     /// Whether a policy selects the local pod with this address.
     package func isolates(_ address: IPAddress) -> Bool {
         guard let own = book.local[address].flatMap({ objects[$0.namespace] }) else { return false }

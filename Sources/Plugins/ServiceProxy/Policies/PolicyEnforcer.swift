@@ -44,6 +44,7 @@ public final class PolicyEnforcer: Sendable {
     private let usesNodeAddresses: Bool
     private let warn: @Sendable (String) -> Void
     private let refused: Locked<[EventRecord]> = Locked([])
+    private let lapsed: Locked<[EventRecord]> = Locked([])
 
     /// `hosts` has the topology of each family, and `directories` each node's directory by name.
     /// `usesNodeAddresses` tells that hosts reach each other's pods without a tunnel of Martlet's.
@@ -57,8 +58,8 @@ public final class PolicyEnforcer: Sendable {
         self.warn = warn
     }
 
-    /// An event for each policy that is over a limit.
-    public var warnings: [EventRecord] { refused.withLock { $0 } }
+    /// An event for each policy that is over a limit, or that this host cannot enforce.
+    public var warnings: [EventRecord] { refused.withLock { $0 } + lapsed.withLock { $0 } }
 
     /// Whether a pod of this host still holds an address, and so needs its rules.
     public var hasPods: Bool {
@@ -147,6 +148,11 @@ public final class PolicyEnforcer: Sendable {
         }
         let problem: String? =
             failure?.description ?? (isBridged ? "the kernel module br_netfilter is missing" : nil)
+        let lapses: [EventRecord]? = problem.map { cause in
+            let nodes: String = directories.keys.sorted().joined(separator: ", ")
+            return lanes.flatMap { $0.compiler.lapses(on: nodes, cause) }
+        }
+        lapsed.withLock { $0 = lapses ?? [] }
         // Outdated rules may take a new pod for the previous owner of its address.
         var holdsAll: Bool = false
         for lane in lanes where failure != nil && !holdsAll {
