@@ -233,6 +233,8 @@ let modules: [Target] = [
     module("Kubernetes/Access/Audit", "Host Identity Logging"),
     // Secrets encrypted at rest.
     module("Kubernetes/Access/Encryption", "Kinds Crypto"),
+    // How other modules serve paths of the API port.
+    module("Kubernetes/Access/PortRoutes", "HTTP Identity"),
     // Priority levels and their queues.
     module("Kubernetes/Access/Fairness", "Identity ObjectCache"),
     // Calls to the Kubernetes API over HTTP.
@@ -254,7 +256,8 @@ let modules: [Target] = [
     // The Kubernetes HTTP API.
     module(
         "Plugins/APIServer",
-        "Audit DynamicAdmission Fairness GateCalls History Crypto Logging NIOCore NIOPosix"),
+        "Audit DynamicAdmission Fairness GateCalls History PortRoutes Crypto Logging NIOCore "
+            + "NIOPosix"),
     // The reconcilers of Kubernetes' kinds.
     module("Plugins/Controllers", "AddressRecords PluginSettings Reconciling Logging"),
     // Pod placement.
@@ -273,7 +276,7 @@ let modules: [Target] = [
         "AddressRecords CCrypt Disks NetworkBudget PluginSettings Crypto DequeModule Logging "
             + "NIOCore NIOHTTP1 NIOPosix NIOSSL NIOTLS"),
     // Serves the pages in `dashboard/`.
-    module("Plugins/Dashboard", "Backup Pipeline SignIn Crypto NIOPosix"),
+    module("Plugins/Dashboard", "Backup Pipeline PortRoutes SignIn Crypto NIOPosix"),
     // Accounting for a node's resources.
     module("Plugins/NodeAgent/Resources", "Disks Kinds"),
     // The agent's decisions, as one pure core.
@@ -328,8 +331,8 @@ let modules: [Target] = [
     // Makes a host a member: tokens, certificates, addresses, CA rotation.
     module(
         "Programs/Joining",
-        "Addresses CRI Encryption KubernetesClient LocalStore ServiceProxy Settings Crypto "
-            + "Logging NIOCore NIOPosix SwiftASN1 X509"),
+        "Addresses CRI Encryption KubernetesClient LocalStore PortRoutes ServiceProxy Settings "
+            + "Crypto Logging NIOCore NIOPosix SwiftASN1 X509"),
     // Brings a cluster back: backups, their schedule, restore, import.
     module(
         "Programs/Recovery",

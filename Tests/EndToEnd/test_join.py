@@ -41,7 +41,8 @@ class JoinTests(unittest.TestCase):
         cls.s1, cls.s2, cls.s3, cls.agent, cls.spare = map(
             cls.lan.add, ["s1", "s2", "s3", "Worker", "spare"])
         cls.s1.start("server", "--cluster-init", "--pod-network", "direct", "--tls-san", "api.test",
-                     "--cluster-cidr", "10.50.0.0/16", "--secrets-encryption", *PROCESS).ready()
+                     "--cluster-cidr", "10.50.0.0/16", "--secrets-encryption",
+                     f"--audit-log-path={cls.s1.home}/audit.log", *PROCESS).ready()
         cls.expiring = cls.s1.token("agent", "--ttl", "1s")
         cls.token = cls.s1.token()
 
@@ -119,6 +120,16 @@ class JoinTests(unittest.TestCase):
             body = json.dumps({"host": {**identity, **change}})
             self.assertEqual(self.request("/martlet/join/register", "-d", body), code, change)
         self.assertEqual(self.request("/martlet/join/list-tokens", "-d", "true"), "403")
+
+        def audited():
+            events = map(json.loads, (self.s1.home / "audit.log").read_text().splitlines())
+            return {(one["requestURI"].removeprefix("/martlet/"), one["responseStatus"]["code"],
+                     one.get("annotations", {}).get("martlet.io/host"))
+                    for one in events if one["stage"] == "ResponseComplete"}
+
+        wait_for("the audit events", lambda: audited() >= {
+            ("join/register", 200, identity["name"]), ("join/register", 401, None),
+            ("join/list-tokens", 403, None), ("health/v1/peers", 200, None)})
 
     def test_4_a_restart_renews_an_expired_certificate_and_keeps_pods(self):
         before = self.s1.get("pod", "web")["status"]

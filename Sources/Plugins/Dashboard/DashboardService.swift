@@ -5,17 +5,26 @@ public import Identity
 import NIOPosix
 import Objects
 import Pipeline
+public import PortRoutes
 public import SignIn
 import Store
 
 /// Serves `/dashboard/`: the files, sign-in and the store page. For everything else the browser
 /// calls the Kubernetes API with the user's bearer token.
 public struct DashboardService: Sendable {
-    public typealias Authenticate = @Sendable (HTTPRequestHead) async throws -> UserInfo
+    /// Returns the user of a bearer token.
+    public typealias Authenticate = @Sendable (String) async throws -> UserInfo
 
     private static let policy: String =
         "default-src 'none'; script-src 'self'; style-src 'self'; img-src 'self'; "
         + "connect-src 'self'; base-uri 'none'; form-action 'none'; frame-ancestors 'none'"
+
+    private static let headers: HTTPHeaders = [
+        "content-security-policy": policy, "x-content-type-options": "nosniff",
+        "x-frame-options": "DENY", "referrer-policy": "same-origin",
+        "cross-origin-opener-policy": "same-origin", "cache-control": "no-store",
+        "cross-origin-resource-policy": "same-origin", "content-type": "application/json",
+    ]
 
     /// Any user may ask for a link, and each one is a write to the store.
     private static let linksPerMinuteMax: Int = 60
@@ -42,40 +51,55 @@ public struct DashboardService: Sendable {
         self.authenticate = authenticate
     }
 
-    /// The handler of the API port, which passes all other paths to `api`.
-    public func handler(before api: any HTTPHandler) -> any HTTPHandler {
-        Router(api: api, own: AsyncHTTPHandler(bodyBytesMax: 16_384) { await respond($0, $1) })
+    /// The route of the dashboard's paths, and one that refuses cross-site requests to any other.
+    public func route(for head: HTTPRequestHead) -> PortRoute? {
+        guard head.path == "/dashboard" || head.path.hasPrefix("/dashboard/") || head.isCrossSite
+        else { return nil }
+        var route = PortRoute(bodyBytesMax: 16_384) { await respond($0, $1, $2) }
+        route.refusalHeaders = Self.headers
+        if head.path == "/dashboard" || head.asksForFile { return route }
+        guard !head.isCrossSite else {
+            route.authorize = { _ throws(APIError) in
+                throw .forbidden("cross-site requests are refused")
+            }
+            return route
+        }
+        let call: DashboardCall? = DashboardCall(head)
+        route.authentication = call?.authentication ?? .certificate
+        route.authorize = { user throws(APIError) in try await authorize(call, user, head) }
+        return route
     }
 
-    private struct Router: HTTPHandler {
-        let api: any HTTPHandler
-        let own: AsyncHTTPHandler
-
-        func handle(
-            _ head: HTTPRequestHead, _ stream: any HTTPServerStream
-        ) -> any HTTPRequestReceiver {
-            let isOwn: Bool = head.path == "/dashboard" || head.path.hasPrefix("/dashboard/")
-            return isOwn || head.isCrossSite ? own.handle(head, stream) : api.handle(head, stream)
+    private func authorize(_ call: DashboardCall?, _ user: UserInfo, _ head: HTTPRequestHead)
+        async throws(APIError)
+    {
+        guard let call else { throw .unknownPath }
+        guard call.authentication == .required else { return }
+        guard !head.headers.contains(where: { $0.name.hasPrefix("impersonate-") }) else {
+            throw .badRequest("the dashboard does not support impersonation; use a token")
+        }
+        // A session would outlive the revocation of a removed host's certificates.
+        if call == .makeLink, user.nodeName != nil || user.networkHost != nil {
+            throw .forbidden("a node's credentials cannot sign in to the dashboard")
+        }
+        if call == .storeStatus || call == .storeSizes {
+            let access = AccessRequest(verb: "get", path: "/dashboard/api/store")
+            try await authorizer.require(user, access)
         }
     }
 
-    private func respond(_ request: HTTPRequest, _ writer: HTTPResponseWriter) async {
+    private func respond(_ request: HTTPRequest, _ user: UserInfo, _ writer: HTTPResponseWriter)
+        async
+    {
         let head: HTTPRequestHead = request.head
-        var headers: HTTPHeaders = [
-            "content-security-policy": Self.policy, "x-content-type-options": "nosniff",
-            "x-frame-options": "DENY", "referrer-policy": "same-origin",
-            "cross-origin-opener-policy": "same-origin", "cache-control": "no-store",
-            "cross-origin-resource-policy": "same-origin", "content-type": "application/json",
-        ]
+        var headers: HTTPHeaders = Self.headers
         do {
             if head.path == "/dashboard" {
                 headers.set("location", "/dashboard/")
                 return writer.respond(status: 302, headers: headers)
             }
-            guard head.path.hasPrefix("/dashboard/"), !head.path.hasPrefix("/dashboard/api/"),
-                head.method == "GET" || head.method == "HEAD"
-            else {
-                let body: Bytes = try await call(request).bytes()
+            if let call = DashboardCall(head) {
+                let body: Bytes = try await answer(call, request, user).bytes()
                 return writer.respond(status: 200, headers: headers, body: body)
             }
             try requireFiles()
@@ -100,18 +124,13 @@ public struct DashboardService: Sendable {
             "the dashboard's files are missing from the server's PREFIX/share/martlet/dashboard")
     }
 
-    private func call(_ request: HTTPRequest) async throws -> JSON {
+    private func answer(_ call: DashboardCall, _ request: HTTPRequest, _ user: UserInfo)
+        async throws -> JSON
+    {
         let head: HTTPRequestHead = request.head
-        guard !head.isCrossSite else { throw APIError.forbidden("cross-site requests are refused") }
-        if request.isTooLarge { throw APIError.tooLarge() }
         let token: String? = head.headers.first("authorization").map { String($0.dropFirst(7)) }
-        switch (head.method, head.path) {
-        case ("POST", "/dashboard/api/links"):
-            let user: UserInfo = try await signedInUser(head)
-            // A session would outlive the revocation of a removed host's certificates.
-            guard user.nodeName == nil, user.networkHost == nil else {
-                throw APIError.forbidden("a node's credentials cannot sign in to the dashboard")
-            }
+        switch call {
+        case .makeLink:
             try requireFiles()
             let hasCertificate: Bool = head.peer?.commonName.isEmpty == false
             guard hasCertificate || token != nil else { throw APIError.unauthorized }
@@ -119,30 +138,35 @@ public struct DashboardService: Sendable {
             let code: String = try await sessions.makeLink(
                 user, token: hasCertificate ? nil : token)
             return ["code": .string(code), "seconds": .integer(Sessions.Grant.link.seconds)]
-        case ("POST", "/dashboard/api/session"):
+        case .redeemLink:
             let code: String = (try? JSON.parse(request.body))?["code"]?.stringValue ?? ""
             guard let issued: String = try await sessions.redeem(code) else {
                 throw APIError(
                     code: 401, reason: "Unauthorized",
                     message: "This sign-in link has expired or was already used.")
             }
-            return ["token": .string(issued)]
-        case ("GET", "/dashboard/api/provider"): return signIn?.browserSettings ?? [:]
-        case ("POST", "/dashboard/api/provider"):
+            return await audited(["token": .string(issued)])
+        case .providerSettings: return signIn?.browserSettings ?? [:]
+        case .redeemGrant:
             guard let signIn else { throw APIError.unknownPath }
-            return try await signIn.redeem((try? JSON.parse(request.body)) ?? [:])
-        case ("DELETE", "/dashboard/api/session"):
+            return try await audited(signIn.redeem((try? JSON.parse(request.body)) ?? [:]))
+        case .signOut:
             try await sessions.end(token ?? "")
             return [:]
-        case ("GET", "/dashboard/api/cluster"):
-            _ = try await signedInUser(head)
-            return ["name": .string(clusterName)]
-        case ("GET", "/dashboard/api/store"), ("GET", "/dashboard/api/store/sizes"):
-            let access = AccessRequest(verb: "get", path: "/dashboard/api/store")
-            try await authorizer.require(try await signedInUser(head), access)
-            return try await head.path.hasSuffix("sizes") ? report.sizes() : report.status()
-        default: throw APIError.unknownPath
+        case .clusterName: return ["name": .string(clusterName)]
+        case .storeStatus: return try await report.status()
+        case .storeSizes: return try await report.sizes()
         }
+    }
+
+    /// A sign-in is an anonymous request, so its audit event is told whose session began.
+    private func audited(_ session: JSON) async -> JSON {
+        if AuditAnnotations.current.get() != nil, let token = session["token"]?.stringValue,
+            let user: UserInfo = try? await authenticate(token)
+        {
+            AuditAnnotations.add("martlet.io/signed-in-as", user.name)
+        }
+        return session
     }
 
     private func countLink(for user: UserInfo) throws(APIError) {
@@ -156,18 +180,14 @@ public struct DashboardService: Sendable {
         guard count > Self.linksPerMinuteMax else { return }
         throw .tooManyRequests("too many sign-in links; wait a minute", retryAfterSeconds: 60)
     }
-
-    private func signedInUser(_ head: HTTPRequestHead) async throws -> UserInfo {
-        let user: UserInfo = try await authenticate(head)
-        guard user != .anonymous else { throw APIError.unauthorized }
-        guard !head.headers.contains(where: { $0.name.hasPrefix("impersonate-") }) else {
-            throw APIError.badRequest("the dashboard does not support impersonation; use a token")
-        }
-        return user
-    }
 }
 
 extension HTTPRequestHead {
+    fileprivate var asksForFile: Bool {
+        path.hasPrefix("/dashboard/") && !path.hasPrefix("/dashboard/api/")
+            && (method == "GET" || method == "HEAD")
+    }
+
     /// Whether a page of another origin made a browser send this request.
     fileprivate var isCrossSite: Bool {
         // A proxy such as kubectl's has its own origin and its own checks.

@@ -6,6 +6,7 @@ import Kinds
 package import LocalStore
 package import ObjectCache
 import Objects
+package import PortRoutes
 import ReplicaCore
 package import Settings
 package import Store
@@ -48,30 +49,18 @@ package final class HealthExaminer: Sendable {
         self.directory = directory
     }
 
-    /// Serves the routes to joined hosts. All other requests go to `next`.
-    package func handler(_ cache: ObjectCache, before next: any HTTPHandler) -> any HTTPHandler {
-        Handler(service: self, cache: cache, next: next)
-    }
-
-    private struct Handler: HTTPHandler {
-        let service: HealthExaminer
-        let cache: ObjectCache
-        let next: any HTTPHandler
-
-        func handle(_ head: HTTPRequestHead, _ stream: any HTTPServerStream)
-            -> any HTTPRequestReceiver
-        {
-            guard head.path.hasPrefix("/martlet/health/"), head.method == "GET",
-                let route = Route(rawValue: head.path), let peer = head.peer,
-                peer.organizations.contains(where: { $0.hasPrefix("martlet:host:") }),
-                let node = UserInfo(name: peer.commonName, groups: peer.organizations).nodeName
-            else { return next.handle(head, stream) }
-            return AsyncHTTPHandler(bodyBytesMax: 0) { _, writer in
-                let body = try? await service.answer(route, to: node, cache)
-                writer.respond(
-                    status: body == nil ? 503 : 200, headers: ["content-type": "application/json"],
-                    body: body ?? [])
-            }.handle(head, stream)
+    /// The route of a joined host's question; nil for any other request.
+    package func route(for head: HTTPRequestHead, _ cache: ObjectCache) -> PortRoute? {
+        guard head.path.hasPrefix("/martlet/health/"), head.method == "GET",
+            let route = Route(rawValue: head.path), let peer = head.peer,
+            peer.organizations.contains(where: { $0.hasPrefix("martlet:host:") }),
+            let node = UserInfo(name: peer.commonName, groups: peer.organizations).nodeName
+        else { return nil }
+        return PortRoute { _, _, writer in
+            let body = try? await self.answer(route, to: node, cache)
+            writer.respond(
+                status: body == nil ? 503 : 200, headers: ["content-type": "application/json"],
+                body: body ?? [])
         }
     }
 

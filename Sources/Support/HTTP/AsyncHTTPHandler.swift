@@ -9,7 +9,8 @@ public struct AsyncHTTPHandler: HTTPHandler {
     private let bodyBytesMax: Int
     private let respond: Respond
 
-    /// A body over `bodyBytesMax` is dropped as it comes and shown as `isTooLarge`.
+    /// A body over `bodyBytesMax` is dropped as it comes and shown as `isTooLarge`. With 0, the
+    /// task starts at the head, and waits for no body.
     public init(bodyBytesMax: Int, respond: @escaping Respond) {
         self.bodyBytesMax = bodyBytesMax
         self.respond = respond
@@ -44,6 +45,8 @@ public struct AsyncHTTPHandler: HTTPHandler {
                 length > bodyBytesMax
             {
                 begin(isTooLarge: true)
+            } else if bodyBytesMax == 0 {
+                begin(isTooLarge: false)
             }
         }
 

@@ -25,6 +25,7 @@ final class GRPCUnaryCall: HTTPRequestReceiver, @unchecked Sendable {
     private let handler: GRPCRouter.Unary
     private var deframer: GRPCDeframer
     private var message: Bytes?
+    private var partial: PartialMessage = PartialMessage()
     private var isAnswered = false
 
     init(
@@ -53,6 +54,11 @@ final class GRPCUnaryCall: HTTPRequestReceiver, @unchecked Sendable {
                 guard meter.chargeRest(of: next.count) else { throw .tooManyRequests }
                 message = next
             }
+            let held: Int = deframer.heldBytes + (message?.count ?? 0)
+            guard held >= ClaimPool.progressBytes else { return }
+            guard partial.hold(held, of: stream, by: self, evict: { $0.evict() }) else {
+                throw .tooManyRequests
+            }
         } catch {
             fail(error)
         }
@@ -65,6 +71,7 @@ final class GRPCUnaryCall: HTTPRequestReceiver, @unchecked Sendable {
         guard let message else { return fail(.requestWithoutMessage) }
         isAnswered = true
         self.message = nil
+        partial.release()
         meter.received(messageBytes: message.count)
         guard let gate else { return handler(message, context, GRPCReply(call: self)) }
         gate.refusal { status in
@@ -80,12 +87,18 @@ final class GRPCUnaryCall: HTTPRequestReceiver, @unchecked Sendable {
         assertOwner(stream.eventLoop.inEventLoop)
         guard !isAnswered else { return }
         isAnswered = true
+        partial.release()
         meter.ended(.cancelled)
+    }
+
+    private func evict() {
+        if !isAnswered { fail(.tooManyRequests) }
     }
 
     private func fail(_ status: GRPCStatus) {
         isAnswered = true
         message = nil
+        partial.release()
         deframer = GRPCDeframer(messageBytesMax: 0)
         GRPCReply(call: self)(status)
     }
@@ -101,6 +114,7 @@ final class GRPCStreamReceiver: HTTPRequestReceiver {
     private var deframer: GRPCDeframer
     /// Of a message that is not whole yet.
     private var charge: BudgetCharge
+    private var partial: PartialMessage = PartialMessage()
     private var isOver = false
 
     init(
@@ -135,7 +149,9 @@ final class GRPCStreamReceiver: HTTPRequestReceiver {
                 meter.received(messageBytes: message.count)
                 receiver.receive(message)
             }
-            guard charge.hold(deframer.heldBytes) else { throw GRPCStatus.tooManyRequests }
+            guard charge.hold(deframer.heldBytes),
+                partial.hold(deframer.heldBytes, of: stream, by: self, evict: { $0.evict() })
+            else { throw GRPCStatus.tooManyRequests }
         } catch {
             fail(error)
         }
@@ -149,7 +165,12 @@ final class GRPCStreamReceiver: HTTPRequestReceiver {
         drop()
     }
 
+    private func evict() {
+        if isOver || calls.isOver { drop() } else { fail(.tooManyRequests) }
+    }
+
     private func drop() {
+        partial.release()
         deframer = GRPCDeframer(messageBytesMax: 0)
         _ = charge.hold(0)
     }

@@ -40,6 +40,19 @@ final class HTTP1Handler: ChannelDuplexHandler, RemovableChannelHandler, @unchec
         self.log = log
     }
 
+    /// Adds NIO's codec, which by default would keep 2 MiB of an unfinished head.
+    func addCodec(
+        to pipeline: ChannelPipeline.SynchronousOperations,
+        at position: ChannelPipeline.SynchronousOperations.Position
+    ) throws {
+        var bounds = NIOHTTPDecoderLimitConfiguration()
+        bounds.maxHeaderListSize = 2 * limits.headerBytesMax
+        try pipeline.configureHTTPServerPipeline(
+            position: position, withErrorHandling: false,
+            withEncoderConfiguration: HTTPResponseEncoder.Configuration(),
+            withDecoderLimitConfiguration: bounds)
+    }
+
     func handlerAdded(context: ChannelHandlerContext) {
         self.context = context
         startTimer(limits.handshakeTimeoutSeconds)
@@ -54,13 +67,14 @@ final class HTTP1Handler: ChannelDuplexHandler, RemovableChannelHandler, @unchec
         // TLS still hands in what was on its way when the connection was closed.
         guard !isClosed else { return }
         switch unwrapInboundIn(data) {
-        case .head(let head): begin(head, context)
+        case .head(let head): begin(head)
         case .body(let bytes): receive(bytes)
         case .end: receiveEnd()
         }
     }
 
     var isIdle: Bool { current == nil }
+    var pass: ConnectionPass? { service.pass }
 
     func receive(_ bytes: ByteBuffer) {
         assertOwner(mailbox.eventLoop.inEventLoop)
@@ -81,14 +95,10 @@ final class HTTP1Handler: ChannelDuplexHandler, RemovableChannelHandler, @unchec
     /// What comes of a request after its answer is read, so that the connection can go on; a peer
     /// that does not come to an end is cut off.
     private func dropAnswered(_ stream: HTTP1Stream) {
-        if stream.loopUnconsumed > HTTPLimits.droppedBodyBytesMax { close() }
+        if stream.loopUnconsumed > limits.droppedBodyBytesMax { close() }
     }
 
-    private func begin(_ head: NIOHTTP1.HTTPRequestHead, _ context: ChannelHandlerContext) {
-        if head.headers.first(name: "expect")?.lowercased() == "100-continue" {
-            let interim = HTTPResponseHead(version: .http1_1, status: .continue)
-            context.writeAndFlush(wrapOutboundOut(.head(interim)), promise: nil)
-        }
+    private func begin(_ head: NIOHTTP1.HTTPRequestHead) {
         var headers = HTTPHeaders()
         headers.reserveCapacity(head.headers.count)
         for (name, value) in head.headers { headers.add(name, value) }
@@ -96,16 +106,24 @@ final class HTTP1Handler: ChannelDuplexHandler, RemovableChannelHandler, @unchec
         let request = HTTPRequestHead(
             method: head.method.rawValue, path: path, query: query, headers: headers,
             authority: headers.first("host") ?? "", isHTTP2: false)
+        let hasBody: Bool =
+            headers.first("transfer-encoding") != nil
+            || headers.first("content-length") ?? "0" != "0"
         // The decoder reads nothing after a request for an upgrade, even if that is refused.
-        begin(request, isKeptAlive: head.isKeepAlive && !head.headers.contains(name: "upgrade"))
+        begin(
+            request, isKeptAlive: head.isKeepAlive && !head.headers.contains(name: "upgrade"),
+            body: request.expectsContinue ? .offered : hasBody ? .coming : .absent)
     }
 
-    func begin(_ head: HTTPRequestHead, isKeptAlive: Bool) {
+    func begin(_ head: HTTPRequestHead, isKeptAlive: Bool, body: HTTP1Stream.Body) {
         assertOwner(mailbox.eventLoop.inEventLoop)
         lastActivity = .now()
         let stream = HTTP1Stream(
             self, isKeptAlive: isKeptAlive, dropsBody: head.method == "HEAD", budget: limits.budget)
         current = stream
+        stream.loopBody = body
+        pass?.requestBegan(among: 1)
+        if !limits.isGuarded { sendContinue(stream) }
         var request: HTTPRequestHead = head
         request.peer = service.peer
         request.remoteAddress = service.remoteAddress
@@ -115,8 +133,9 @@ final class HTTP1Handler: ChannelDuplexHandler, RemovableChannelHandler, @unchec
     }
 
     private var holdsReads: Bool {
-        current?.loopUnconsumed ?? 0 > Int(limits.streamWindowBytes)
-            || quickDecoder?.hasBacklog == true
+        if quickDecoder?.hasBacklog == true { return true }
+        guard let current, !current.loopIsEnded else { return false }
+        return current.loopUnconsumed > Int(limits.firstWindowBytes)
     }
 
     func read(context: ChannelHandlerContext) {
@@ -129,7 +148,16 @@ final class HTTP1Handler: ChannelDuplexHandler, RemovableChannelHandler, @unchec
         resumeReading()
     }
 
+    private func updatePass() { pass?.update(heldBytes: unwrittenBytes, isServing: false) }
+
     // MARK: Answering
+
+    func sendContinue(_ stream: HTTP1Stream) {
+        guard stream.loopBody == .offered, current === stream, !stream.loopHasHead else { return }
+        stream.loopBody = .coming
+        let interim = HTTPResponseHead(version: .http1_1, status: .continue)
+        context?.writeAndFlush(wrapOutboundOut(.head(interim)), promise: nil)
+    }
 
     func respond(
         _ stream: HTTP1Stream, _ status: Int, _ headers: HTTPHeaders, _ body: ByteBuffer?
@@ -164,8 +192,9 @@ final class HTTP1Handler: ChannelDuplexHandler, RemovableChannelHandler, @unchec
         context?.write(wrapOutboundOut(.head(head)), promise: nil)
     }
 
+    /// After a body that was offered and not asked for, nobody knows where the next request begins.
     private func closesAfter(_ stream: HTTP1Stream) -> Bool {
-        isDraining || !stream.loopIsKeptAlive
+        isDraining || !stream.loopIsKeptAlive || stream.loopBody == .offered
     }
 
     func send(_ stream: HTTP1Stream, _ bytes: ByteBuffer) {
@@ -199,9 +228,11 @@ final class HTTP1Handler: ChannelDuplexHandler, RemovableChannelHandler, @unchec
         guard count > 0 else { return context.write(data, promise: nil) }
         if unwrittenBytes == 0 { lastActivity = .now() }
         unwrittenBytes += count
+        updatePass()
         let written = context.eventLoop.makePromise(of: Void.self)
         written.futureResult.whenComplete { _ in
             self.unwrittenBytes -= count
+            self.updatePass()
             self.lastActivity = .now()
             stream.addBuffered(-count)
             self.tellWritable(stream)
@@ -217,6 +248,10 @@ final class HTTP1Handler: ChannelDuplexHandler, RemovableChannelHandler, @unchec
         stream.loopIsEnded = true
         stream.loopReceiver = nil
         stream.loopUnconsumed = 0
+        if stream.loopBody != .absent, !stream.loopRequestEnded {
+            pass?.uploadRefused()
+            updatePass()
+        }
         resumeReading()
         let closes = closesAfter(stream)
         // The end lets the pipelining handler hand in the next request at once, so this one must

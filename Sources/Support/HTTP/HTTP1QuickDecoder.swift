@@ -1,5 +1,4 @@
 import NIOCore
-import NIOHTTP1
 
 /// Hands common requests straight to `HTTP1Handler`, one at a time. At the first other request it
 /// puts NIO's codec in its place for the rest of the connection.
@@ -59,7 +58,8 @@ final class HTTP1QuickDecoder: ChannelInboundHandler, RemovableChannelHandler {
                 bytes.moveReaderIndex(forwardBy: head.bytes)
                 bodyBytesLeft = head.bodyBytes
                 keep(bytes)
-                handler.begin(head.request, isKeptAlive: true)
+                handler.begin(
+                    head.request, isKeptAlive: true, body: head.bodyBytes > 0 ? .coming : .absent)
             } else {
                 return giveUp(bytes, context)
             }
@@ -81,8 +81,7 @@ final class HTTP1QuickDecoder: ChannelInboundHandler, RemovableChannelHandler {
     private func giveUp(_ bytes: ByteBuffer, _ context: ChannelHandlerContext) {
         let pipeline: ChannelPipeline.SynchronousOperations = context.pipeline.syncOperations
         do {
-            try pipeline.configureHTTPServerPipeline(
-                position: .after(self), withErrorHandling: false)
+            try handler.addCodec(to: pipeline, at: .after(self))
         } catch {
             return handler.close()
         }

@@ -16,8 +16,15 @@ final class HTTP1Stream: HTTPServerStream, @unchecked Sendable {
     var loopHasHead = false { didSet { assertOwner(eventLoop.inEventLoop) } }
     var loopIsEnded = false { didSet { assertOwner(eventLoop.inEventLoop) } }
     var loopRequestEnded = false
+    var loopBody: Body = .absent
     var loopUnconsumed = 0 { didSet { assertOwner(eventLoop.inEventLoop) } }
     var loopCallbacks: [@Sendable () -> Void] = []
+
+    enum Body {
+        case absent, coming
+        /// The client may hold it back until it gets `100 Continue`.
+        case offered
+    }
 
     init(_ handler: HTTP1Handler, isKeptAlive: Bool, dropsBody: Bool, budget: MemoryBudget?) {
         self.handler = handler
@@ -28,6 +35,7 @@ final class HTTP1Stream: HTTPServerStream, @unchecked Sendable {
     }
 
     var workQueue: (any WorkQueue)? { handler.mailbox }
+    var pass: ConnectionPass? { handler.pass }
     var bufferedBytes: Int { buffered.load(ordering: .relaxed) }
 
     func addBuffered(_ count: Int) {
@@ -39,6 +47,10 @@ final class HTTP1Stream: HTTPServerStream, @unchecked Sendable {
     /// away could be overtaken by what it sends afterwards.
     private func onLoop(_ body: @escaping @Sendable () -> Void) {
         if eventLoop.inEventLoop { body() } else { handler.mailbox.run(body) }
+    }
+
+    func sendContinue() {
+        onLoop { self.handler.sendContinue(self) }
     }
 
     func sendHead(status: Int, headers: HTTPHeaders) {

@@ -35,11 +35,20 @@ extension HTTP2Connection {
             let count = min(count, stream.loopUnconsumed)
             stream.loopUnconsumed -= count
             if count > 0 { session?.consume(stream: stream.loopID, count) }
+            if limits.isGuarded { widenWindow(of: stream, consumed: count) }
         case .whenWritable(let callback):
             stream.loopWritableCallbacks.append(callback)
             noteWritable(stream)
         }
         scheduleFlush()
+    }
+
+    /// A long body gets the full window once its receiver has shown that it wants it.
+    private func widenWindow(of stream: HTTP2Stream, consumed count: Int) {
+        guard stream.loopConsumed < HTTPLimits.guardedReadBytes else { return }
+        stream.loopConsumed += count
+        guard stream.loopConsumed >= HTTPLimits.guardedReadBytes else { return }
+        session?.setWindow(stream: stream.loopID, limits.streamWindowBytes)
     }
 
     private func applyToClosed(_ command: HTTP2Stream.Command, _ stream: HTTP2Stream) {

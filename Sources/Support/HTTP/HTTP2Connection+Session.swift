@@ -57,6 +57,7 @@ extension HTTP2Connection: HTTP2SessionDelegate {
     /// A request's head is complete.
     private func begin(_ stream: HTTP2Stream, _ head: HTTP2IncomingHead) {
         guard let service else { return }
+        service.pass?.requestBegan(among: streams.count)
         guard bufferedBytes <= limits.connectionBufferedBytesMax,
             charge(stream, headBytes: head.bytes)
         else {
@@ -150,6 +151,7 @@ extension HTTP2Connection: HTTP2SessionDelegate {
         stream.loopSentEnd = true
         // An early answer: the client need not send the rest of its request.
         if service != nil, !stream.loopRemoteEnded {
+            if limits.isGuarded { service?.pass?.uploadRefused() }
             session?.submitReset(stream: id, errorCode: HTTP2ErrorCode.none)
         }
     }

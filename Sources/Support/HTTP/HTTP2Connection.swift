@@ -17,8 +17,13 @@ final class HTTP2Connection: ChannelInboundHandler, @unchecked Sendable {
         let handler: any HTTPHandler
         let peer: PeerIdentity?
         let remoteAddress: String?
+        let pass: ConnectionPass?
 
-        init(handler: any HTTPHandler, peer: PeerIdentity?, remoteAddress: String? = nil) {
+        init(
+            handler: any HTTPHandler, peer: PeerIdentity?, remoteAddress: String? = nil,
+            pass: ConnectionPass? = nil
+        ) {
+            self.pass = pass
             self.remoteAddress = remoteAddress
             self.handler = handler
             self.peer = peer
@@ -217,6 +222,9 @@ final class HTTP2Connection: ChannelInboundHandler, @unchecked Sendable {
         blockedSince = context.channel.isWritable ? nil : blockedSince ?? .now()
         isFlushing = false
         if session.isOver || closesWhenIdle && streams.isEmpty { return close() }
+        service?.pass?.update(
+            heldBytes: bufferedBytes + openBytes + streams.count * ConnectionPass.requestBytes,
+            isServing: !streams.isEmpty)
         checkForStalls()
     }
 

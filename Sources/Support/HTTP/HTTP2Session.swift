@@ -86,7 +86,7 @@ protocol HTTP2SessionDelegate: AnyObject {
 
     private func submitSettings(role: Role, limits: HTTPLimits) {
         var entries = [
-            setting(NGHTTP2_SETTINGS_INITIAL_WINDOW_SIZE, UInt32(limits.streamWindowBytes)),
+            setting(NGHTTP2_SETTINGS_INITIAL_WINDOW_SIZE, UInt32(limits.firstWindowBytes)),
             setting(NGHTTP2_SETTINGS_MAX_HEADER_LIST_SIZE, UInt32(limits.headerBytesMax)),
         ]
         if role == .server {

@@ -31,6 +31,8 @@ final class HTTP2Stream: HTTPServerStream, HTTPClientStream, @unchecked Sendable
     var loopIsClosed = false
     var loopDropsBody = false
     var loopUnconsumed = 0
+    /// Counted on a guarded port, until the window is widened.
+    var loopConsumed: Int = 0
     /// What is missing of a body whose length was announced.
     var loopBodyBytesLeft: Int?
     /// The request is malformed: it is reset, and its handler hears no more of it.
@@ -89,6 +91,7 @@ final class HTTP2Stream: HTTPServerStream, HTTPClientStream, @unchecked Sendable
         connection.perform(.whenWritable(callback), on: self)
     }
 
+    var pass: ConnectionPass? { connection.service?.pass }
     var budget: MemoryBudget? { connection.limits.budget }
 
     private func addBuffered(_ count: Int) {

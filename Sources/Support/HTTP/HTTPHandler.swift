@@ -41,8 +41,11 @@ public protocol HTTPServerStream: AnyObject, Sendable {
     var workQueue: (any WorkQueue)? { get }
     /// Whether an HTTP/2 request ended with its headers.
     var isBodyless: Bool { get }
-    /// Sends `100 Continue` unless the head was sent. On HTTP/1.1 the server does that by itself.
+    /// Sends `100 Continue` unless the head was sent. On HTTP/1.1 the server does that by itself,
+    /// except on a guarded port.
     func sendContinue()
+    /// That of the request's connection; nil if the port has no pool.
+    var pass: ConnectionPass? { get }
     /// Once, before anything else is sent.
     func sendHead(status: Int, headers: HTTPHeaders)
     /// Bytes are kept until the client's window takes them: watch `bufferedBytes`.
@@ -66,6 +69,7 @@ public protocol HTTPServerStream: AnyObject, Sendable {
 
 extension HTTPServerStream {
     public var workQueue: (any WorkQueue)? { nil }
+    public var pass: ConnectionPass? { nil }
     public var isBodyless: Bool { false }
     public var budget: MemoryBudget? { nil }
 

@@ -6,8 +6,11 @@ public struct HTTPLimits: Sendable {
     public static let streamHighWaterBytes = 256 * 1024
     public static let streamLowWaterBytes = 16 * 1024
 
-    /// Read and dropped of an HTTP/1.1 request that is answered already; net/http's limit.
-    static let droppedBodyBytesMax = 256 * 1024
+    /// What a client of a guarded port may send of a body that nobody has begun to consume. HTTP/2
+    /// lets it send as much before it knows the server's settings.
+    static let guardedWindowBytes: Int32 = 65_535
+    /// What a guarded port reads at once. TLS keeps a buffer of the largest read.
+    static let guardedReadBytes: Int = 16 << 10
 
     /// Open requests of a connection that cost it nothing. Each one beyond them is charged to the
     /// budget with `streamBytes`, about what an idle one takes.
@@ -37,6 +40,13 @@ public struct HTTPLimits: Sendable {
     public var idleFramesPerSecond: UInt64 = 5_000
     /// Memory of requests and answers, shared by all ports of the process; nil: not counted.
     public var budget: MemoryBudget?
+    /// For gRPC messages that are still arriving. It must be smaller than `budget`.
+    public var uploads: ClaimPool?
+    /// For the connections that `ConnectionPass` may close.
+    public var expendableConnections: ClaimPool?
+    /// Whether anyone may connect, and the handler decides on each request from its head. It then
+    /// calls `ConnectionPass.vouch` for a valid token, and `sendContinue` for a body that it wants.
+    public var isGuarded: Bool = false
 
     /// Open requests of one connection: a client is told, and waits with more until others end.
     public var concurrentStreamsMax: UInt32 = 1000
@@ -73,9 +83,16 @@ public struct HTTPLimits: Sendable {
 
     public init() {}
 
+    var firstWindowBytes: Int32 { isGuarded ? Self.guardedWindowBytes : streamWindowBytes }
+
+    /// What is read and dropped of an HTTP/1.1 request that is answered already. Many clients read
+    /// no response before they have sent all, so a guarded port drops a body of any valid size.
+    var droppedBodyBytesMax: Int { isGuarded ? Limits.apiBodyBytesMax : 256 << 10 }
+
     /// A tunnel carries the streams of many clients, which may pause or leave at any time.
     package var forTunnel: HTTPLimits {
         var limits: HTTPLimits = self
+        limits.isGuarded = false
         limits.writeTimeoutSeconds = 4 * 3600
         limits.resetBurst = 100_000
         limits.resetsPerSecond = 100_000

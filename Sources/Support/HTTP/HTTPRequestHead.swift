@@ -26,6 +26,9 @@ public struct HTTPRequestHead: Sendable {
         self.peer = peer
     }
 
+    /// Whether the client may wait for `100 Continue` before it sends the body.
+    public var expectsContinue: Bool { headers.first("expect")?.lowercased() == "100-continue" }
+
     /// Splits a request target at its first `?`.
     static func split(target: String) -> (path: String, query: String) {
         guard let mark = target.utf8.firstIndex(of: 0x3f) else { return (target, "") }

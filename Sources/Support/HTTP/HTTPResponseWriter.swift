@@ -5,6 +5,7 @@ package import NIOCore
 public final class HTTPResponseWriter: Sendable {
     private struct State {
         var hasStarted = false
+        var status: Int?
         var hasFinished = false
         var isCancelled = false
         var onCancel: [@Sendable () -> Void] = []
@@ -22,6 +23,7 @@ public final class HTTPResponseWriter: Sendable {
     public func respond(status: Int, headers: HTTPHeaders = [:], body: Bytes = []) {
         state.withLock {
             precondition(!$0.hasStarted, "answered twice")
+            $0.status = status
             $0.hasStarted = true
             $0.hasFinished = true
         }
@@ -35,6 +37,7 @@ public final class HTTPResponseWriter: Sendable {
     public func start(status: Int, headers: HTTPHeaders = [:]) {
         state.withLock {
             precondition(!$0.hasStarted, "answered twice")
+            $0.status = status
             $0.hasStarted = true
         }
         stream.sendHead(status: status, headers: headers)
@@ -94,6 +97,10 @@ public final class HTTPResponseWriter: Sendable {
         stream.reset()
     }
 
+    /// That of the request's connection.
+    public var pass: ConnectionPass? { stream.pass }
+    /// What `respond` or `start` was given.
+    public var status: Int? { state.withLock { $0.status } }
     public var hasStarted: Bool { state.withLock { $0.hasStarted } }
     public var isCancelled: Bool { state.withLock { $0.isCancelled } }
 

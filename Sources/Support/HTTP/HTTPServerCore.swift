@@ -1,7 +1,6 @@
 import Basics
 import Logging
 import NIOCore
-import NIOSSL
 
 /// What the connections of one port share.
 final class HTTPServerCore: Sendable {
@@ -83,8 +82,7 @@ final class HTTPServerCore: Sendable {
         for (_, channel) in all { try? await channel.closeFuture.get() }
     }
 
-    /// Closes the socket beneath TLS at the deadline, or once everything is sent. TLS itself waits
-    /// five seconds for the peer's close_notify, which an idle client never sends.
+    /// Closes the socket at the deadline, or once everything is sent.
     private static func cut(
         _ channel: any Channel, of connection: Connection, at deadline: NIODeadline
     ) {
@@ -94,9 +92,7 @@ final class HTTPServerCore: Sendable {
             guard deadline <= .now() || connection.isClosed && unsent == 0 else {
                 return cut(channel, of: connection, at: deadline)
             }
-            channel.close(promise: nil)
-            let pipeline = channel.pipeline.syncOperations
-            try? pipeline.context(handlerType: NIOSSLServerHandler.self).close(promise: nil)
+            channel.closeAtOnce()
         }
     }
 }

@@ -1,6 +1,5 @@
 import Logging
 import NIOCore
-import NIOHTTP1
 import NIOSSL
 import NIOTLS
 
@@ -88,33 +87,47 @@ final class ProtocolSelector: ChannelInboundHandler, RemovableChannelHandler {
 
     private enum Choice { case http2, http1, tunnel }
 
+    private func service(_ context: ChannelHandlerContext) throws -> HTTP2Connection.Service {
+        var limits: HTTPLimits = server.limits
+        if isFromNode, peer != nil {
+            // A server ends a node's streams in the ordinary course of things.
+            limits.expendableConnections = nil
+        } else if limits.isGuarded, let options = context.channel.syncOptions {
+            try options.setOption(.maxMessagesPerRead, value: 1)
+            try options.setOption(
+                .recvAllocator,
+                value: AdaptiveRecvByteBufferAllocator(
+                    minimum: 2048, initial: 2048, maximum: HTTPLimits.guardedReadBytes))
+        }
+        return HTTP2Connection.Service(
+            handler: server.handler, peer: peer, remoteAddress: context.remoteAddress?.ipAddress,
+            pass: ConnectionPass(context.channel, limits, peer: peer))
+    }
+
     private func decide(_ choice: Choice, _ context: ChannelHandlerContext) {
         isDecided = true
         timer?.cancel()
         do {
             let pipeline = context.pipeline.syncOperations
             let log: Logger = server.log
-            let service = HTTP2Connection.Service(
-                handler: server.handler, peer: peer, remoteAddress: context.remoteAddress?.ipAddress
-            )
             switch choice {
             case .http2:
                 var limits: HTTPLimits = server.limits
                 if isFromNode { limits.writeBytesMax = NodeSorter.bufferBytes }
                 let connection = HTTP2Connection(
                     mailbox: server.mailbox(of: context.eventLoop), limits: limits,
-                    service: service,
+                    service: try service(context),
                     log: log)
                 try pipeline.addHandler(connection)
                 server.add(.http2(connection), context.channel)
             case .http1:
                 let handler = HTTP1Handler(
                     mailbox: server.mailbox(of: context.eventLoop), limits: server.limits,
-                    service: service, log: log)
+                    service: try service(context), log: log)
                 if server.limits.usesQuickDecoder {
                     try pipeline.addHandler(HTTP1QuickDecoder(handler))
                 } else {
-                    try pipeline.configureHTTPServerPipeline(withErrorHandling: false)
+                    try handler.addCodec(to: pipeline, at: .last)
                 }
                 try pipeline.addHandler(handler)
                 server.add(.http1(handler), context.channel)

@@ -18,6 +18,7 @@ final class GatewayReceiver: HTTPRequestReceiver {
     private var body = Bytes()
     /// Of the body, which is held until it is a whole document.
     private var charge: BudgetCharge
+    private var partial: PartialMessage = PartialMessage()
     private var splitter = JSONSplitter()
     private var hasTaken = false
     private var isOver = false
@@ -68,19 +69,20 @@ final class GatewayReceiver: HTTPRequestReceiver {
         }
         body += bytes.readableBytesView
         guard charge.hold(body.count) else { return fail(.tooManyRequests) }
-        defer { _ = charge.hold(body.count) }
-        guard route.flow == .stream else { return }
-        while !isOver, let end = splitter.endOfDocument(in: body) {
+        while route.flow == .stream, !isOver, let end = splitter.endOfDocument(in: body) {
             let document = Bytes(body[..<end])
             body.removeSubrange(..<end)
             splitter = JSONSplitter()
             // A document that is refused ends the call, and with it the body.
             take(document)
         }
+        _ = charge.hold(body.count)
+        if !partial.hold(body.count, of: client, by: self, evict: { $0.evict() }) { evict() }
     }
 
     func receiveEnd() {
         guard !isOver else { return }
+        partial.release()
         let isEmpty = body.allSatisfy { JSONSplitter.isSpace($0) }
         switch route.flow {
         case _ where !isEmpty: take(body)
@@ -113,9 +115,15 @@ final class GatewayReceiver: HTTPRequestReceiver {
         }
     }
 
+    private func evict() {
+        if !isOver { fail(.tooManyRequests) }
+    }
+
     private func fail(_ status: GRPCStatus) {
         isOver = true
         body = []
+        _ = charge.hold(0)
+        partial.release()
         method.cancelled()
         stream.fail(status)
     }

@@ -46,6 +46,8 @@ public final class APIServer: Sendable {
         /// While true, the store's copy may be stale, and with it every permission. Only health
         /// checks, the version and metrics are served then.
         public var isOutOfService: @Sendable () -> Bool = { false }
+        /// The memory for the request bodies of all authenticated users together.
+        public var bodyMemoryBytes: Int = 512 << 20
         /// One line for the server's log.
         public var log: Logger = .silent
         /// Tests give one of another size.
@@ -73,6 +75,7 @@ public final class APIServer: Sendable {
     public let access: AccessControl
     /// Calls pods and Services through the tunnels.
     public let backends: BackendClient
+    package let bodyPools: BodyPools
     let usage: UsageService
     let options: Options
     let service: ResourceService
@@ -92,6 +95,7 @@ public final class APIServer: Sendable {
         let cache: ObjectCache = cache ?? ObjectCache(store: store, log: options.log)
         self.cache = cache
         self.options = options
+        bodyPools = BodyPools(userBytes: options.bodyMemoryBytes)
         tunnels = AgentTunnels(
             options.tunnels, cache: cache, kubeletCredentials: options.kubeletCredentials)
         let resolver = BackendResolver(cache: cache, tunnels: tunnels)
@@ -136,8 +140,11 @@ public final class APIServer: Sendable {
     }
 
     /// For `HTTPServer.start`.
-    public var handler: any HTTPHandler {
-        APIHandler(server: self, gate: options.makeGate?(pipeline))
+    public var handler: any HTTPHandler { handler(with: PortServices()) }
+
+    /// The one handler of a port that serves more than the Kubernetes API.
+    public func handler(with services: PortServices) -> any HTTPHandler {
+        Entrance(server: self, services: services, gate: options.makeGate?(pipeline))
     }
 
     private func metricsPage() async -> String {

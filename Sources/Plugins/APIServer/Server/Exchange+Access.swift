@@ -5,27 +5,45 @@ import HTTP
 import Identity
 import Objects
 import Pipeline
+import PortRoutes
 import RBAC
 import Store
 
 /// The stages that let a request in.
 extension Exchange {
     func authenticate() throws(APIError) -> Step {
-        if server.options.isOutOfService(), !info.isMonitoring { throw APIError(.outOfService) }
-        return plan.caller == nil ? .wait : .next
+        try requireService()
+        guard plan.caller != nil else { return .wait }
+        stream.pass?.vouch()
+        return .next
+    }
+
+    func requireService() throws(APIError) {
+        guard server.options.isOutOfService(), !info.isMonitoring else { return }
+        if portRoute == nil || portRoute?.authentication == .required {
+            throw APIError(.outOfService)
+        }
     }
 
     func waitForUser() async throws(APIError) {
         do throws(APIError) {
-            authenticated = try await server.identify(request.head)
-            if let external = server.options.externalAccess, user == .anonymous,
-                !external.allowsAnonymous(path: request.head.path)
-            {
-                throw APIError.unauthorized
-            }
+            try await identify()
         } catch {
             audit?.begin(authenticated ?? UserInfo(name: "", groups: []), action)
             throw error
+        }
+        guard user != .anonymous else { return }
+        stream.pass?.vouch()
+        body?.charge(to: payer)
+    }
+
+    func identify() async throws(APIError) {
+        if let portRoute { return authenticated = try await caller(of: portRoute) }
+        authenticated = try await server.identify(request.head)
+        if let external = server.options.externalAccess, user == .anonymous,
+            !external.allowsAnonymous(path: request.head.path)
+        {
+            throw .unauthorized
         }
     }
 
@@ -41,6 +59,9 @@ extension Exchange {
     }
 
     func takeSeat() -> Step {
+        guard portRoute == nil else { return .next }
+        // The queue may take long enough for a permission to end.
+        defer { if claim?.isSeated == false { isDecided = false } }
         guard let caller: RequestPlan.Caller = plan.caller else {
             claim = server.flowControl.claim(user, action)
             return .wait
@@ -50,6 +71,7 @@ extension Exchange {
     }
 
     func authorize() -> Step {
+        if isDecided { return .next }
         // These calls authorize each object that they read or write.
         if info.isHistoryCall { return .next }
         // The plan does not say which binding allows this name, as an audit event does.

@@ -7,6 +7,7 @@ import Logging
 import NIOCore
 import Objects
 import Pipeline
+import PortRoutes
 import Store
 
 /// The stages that make the response and send it.
@@ -14,7 +15,7 @@ extension Exchange {
     private static let briefBodyBytesMax: Int = 16 << 10
 
     func route() throws(APIError) -> Step {
-        if request.isTooLarge { throw .tooLarge() }
+        guard portRoute == nil else { return .wait }
         if deadline == nil, !plan.isStream { _ = try query.timeoutMilliseconds() }
         guard plan.isOwnResource else { return .wait }
         return try server.aggregatedAPI(for: info) == nil ? .next : .wait
@@ -22,6 +23,7 @@ extension Exchange {
 
     /// Serves aggregated APIs, usage figures, and paths that name no resource.
     func waitForOtherHandler() async throws(APIError) {
+        if let portRoute { return await waitForResponse(of: portRoute) }
         let api: AggregatedAPI? = try server.aggregatedAPI(for: info)
         if api == nil, plan.isOwnResource { return }
         skipResourceStages()
@@ -140,6 +142,9 @@ extension Exchange {
             (response, failure) = (nil, RequestDeadline.error)
         } else if let failure, usedWriter?.hasStarted != true {
             response = APIResponse(failure)
+            for field in portRoute?.refusalHeaders ?? [:] {
+                response?.headers.set(field.name, field.value)
+            }
         } else if failure != nil {
             usedWriter?.abort()
         }
@@ -148,7 +153,10 @@ extension Exchange {
     }
 
     func auditEnd() -> Step {
-        audit?.end(response, failure)
+        audit?.end(response, failure, status: status, requestBody: request.body)
+        // From here on, the client decides how long the request lasts.
+        request.body = []
+        body?.release()
         return writeAudit()
     }
 
@@ -199,6 +207,7 @@ extension Exchange {
         let code: Int = failure?.code ?? status
         // The connection keeps this object until its client has read everything.
         (response, item) = (nil, nil)
+        guard portRoute == nil else { return .handedOver }
         let durations: Histogram =
             (code == 200 ? plan.durations : nil)
             ?? server.metrics.durations(info, isKnown: plan.target != nil, code: code)

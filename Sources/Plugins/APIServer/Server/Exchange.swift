@@ -5,6 +5,7 @@ import HTTP
 import Identity
 import NIOCore
 import Objects
+import PortRoutes
 import Synchronization
 
 /// Takes one request through the stages. See docs/internals/api-server.md.
@@ -12,9 +13,11 @@ import Synchronization
 /// Stages run in place, starting on the connection's event loop. A request gets a task only when a
 /// stage has to wait, and a timer only if it outlives its first turn.
 final class Exchange: HTTPRequestReceiver, @unchecked Sendable {
-    // Sendable because one thread at a time runs the stages, and others touch only `control`.
+    // Sendable because one thread at a time runs the stages, and others touch only `control` and
+    // `body`.
     enum Stage: Int {
-        case authenticate, auditArrival, impersonate, takeSeat, authorize, auditStart, takeTurn
+        case authenticate, auditArrival, impersonate, screen, readBody, recheck
+        case takeSeat, authorize, auditStart, takeTurn
         case route, resolve, handle, present, limitList
         /// A request that fails continues here.
         case conclude
@@ -36,7 +39,10 @@ final class Exchange: HTTPRequestReceiver, @unchecked Sendable {
         var isClientGone: Bool = false
     }
 
+    let entrance: Entrance
     let server: APIServer
+    /// Nil for the Kubernetes API.
+    let portRoute: PortRoute?
     let stream: any HTTPServerStream
     let started: MonotonicTime = .now()
     let query: QueryParameters
@@ -45,7 +51,13 @@ final class Exchange: HTTPRequestReceiver, @unchecked Sendable {
     let audit: RequestAudit?
     /// Nil for a stream, and without a valid timeout.
     let deadline: RequestDeadline?
+    /// Has no body before the stage `readBody` ends.
     var request: HTTPRequest
+    /// Nil if the request ended with its head. It does not change after `init`.
+    private(set) var body: IncomingBody?
+    var bodyAsked: MonotonicTime?
+    /// Whether the stage `screen` has allowed the request, and that decision is still recent.
+    var isDecided: Bool = false
     /// Nil while the user is that of the plan.
     var authenticated: UserInfo?
     var claim: FlowControl.Claim?
@@ -67,20 +79,27 @@ final class Exchange: HTTPRequestReceiver, @unchecked Sendable {
     private var stage: Stage = .authenticate
     private let control: Mutex<Control> = Mutex(Control())
 
-    init(_ request: HTTPRequest, _ stream: any HTTPServerStream, _ server: APIServer) {
-        self.server = server
+    init(
+        _ head: HTTPRequestHead, _ stream: any HTTPServerStream, _ entrance: Entrance,
+        _ portRoute: PortRoute?
+    ) {
+        self.entrance = entrance
         self.stream = stream
-        self.request = request
-        query = QueryParameters(request.head.query)
-        (plan, info) = server.plan(request.head, query)
+        self.portRoute = portRoute
+        server = entrance.server
+        request = HTTPRequest(head: head)
+        query = QueryParameters(head.query)
+        (plan, info) = server.plan(head, query)
         target = plan.target
         if let log: AuditLog = server.options.auditLog {
-            audit = RequestAudit(log, request, info)
+            audit = RequestAudit(log, head, info)
         } else {
             audit = nil
         }
-        let timeout: UInt64? = plan.isStream ? nil : try? query.timeoutMilliseconds()
+        let timeout: UInt64? =
+            plan.isStream || portRoute != nil ? nil : try? query.timeoutMilliseconds()
         deadline = timeout.map { RequestDeadline(milliseconds: $0) }
+        body = expectedBody()
     }
 
     var user: UserInfo { authenticated ?? plan.caller?.user ?? .anonymous }
@@ -90,7 +109,7 @@ final class Exchange: HTTPRequestReceiver, @unchecked Sendable {
     /// Call it once, on the event loop.
     func start() {
         assertOwner(isOnLoop)
-        server.metrics.requestStarted()
+        if portRoute == nil { server.metrics.requestStarted() }
         if run() { startTask() }
         deadline?.enforce(on: stream) { self.cancel(isClientGone: false) }
     }
@@ -114,8 +133,8 @@ final class Exchange: HTTPRequestReceiver, @unchecked Sendable {
         return made
     }
 
-    func receive(_ bytes: ByteBuffer) { stream.consumed(bytes.readableBytes) }
-    func receiveEnd() {}
+    func receive(_ bytes: ByteBuffer) { body?.receive(bytes) }
+    func receiveEnd() { body?.receiveEnd() }
     func cancelled() { cancel(isClientGone: true) }
 
     /// Runs stages, and returns true at one that needs a task.
@@ -137,7 +156,10 @@ final class Exchange: HTTPRequestReceiver, @unchecked Sendable {
         switch stage {
         case .authenticate: try authenticate()
         case .auditArrival: auditArrival()
-        case .impersonate: plan.isImpersonating ? .wait : .next
+        case .impersonate: plan.isImpersonating && portRoute == nil ? .wait : .next
+        case .screen: try screen()
+        case .readBody: readBody()
+        case .recheck: recheck()
         case .takeSeat: takeSeat()
         case .authorize: authorize()
         case .auditStart: auditStart()
@@ -158,6 +180,8 @@ final class Exchange: HTTPRequestReceiver, @unchecked Sendable {
         switch stage {
         case .authenticate: try await waitForUser()
         case .impersonate: try await waitForImpersonation()
+        case .screen: try await waitForScreening()
+        case .recheck: try await waitForRecheck()
         case .takeSeat: if let claim { try await server.flowControl.wait(for: claim) }
         case .authorize: try await waitForDecision()
         case .takeTurn: turn = try await server.historyTurn(request, info, user)
@@ -168,7 +192,7 @@ final class Exchange: HTTPRequestReceiver, @unchecked Sendable {
         case .limitList: try await limitList()
         case .conclude: await audit?.writeTouched(failure)
         case .send: await waitForClient()
-        case .auditArrival, .auditStart, .auditEnd, .end: break
+        case .auditArrival, .readBody, .auditStart, .auditEnd, .end: break
         }
     }
 
@@ -212,5 +236,6 @@ final class Exchange: HTTPRequestReceiver, @unchecked Sendable {
         }
         if isClientGone { now.writer?.cancel() }
         now.task?.cancel()
+        body?.abandon()
     }
 }

@@ -11,7 +11,7 @@ import Pipeline
 /// Fills the audit record of one request, and those of the objects that a history call touches.
 final class RequestAudit {
     private let log: AuditLog
-    private let request: HTTPRequest
+    private let head: HTTPRequestHead
     private let info: RequestInfo
     private var user: UserInfo = .anonymous
     private var impersonated: UserInfo?
@@ -25,9 +25,9 @@ final class RequestAudit {
     /// Nil until the user is known, and if the policy leaves the request out.
     private(set) var record: AuditRecord?
 
-    init(_ log: AuditLog, _ request: HTTPRequest, _ info: RequestInfo) {
+    init(_ log: AuditLog, _ head: HTTPRequestHead, _ info: RequestInfo) {
         self.log = log
-        self.request = request
+        self.head = head
         self.info = info
         touched = info.isHistoryCall ? TouchedObjects() : nil
     }
@@ -61,7 +61,6 @@ final class RequestAudit {
     private func makeRecord(
         _ action: AccessRequest, version: String, shortensURI: Bool = false
     ) -> AuditRecord? {
-        let head: HTTPRequestHead = request.head
         let uri: String = head.query.isEmpty ? head.path : "\(head.path)?\(head.query)"
         var random = BufferedRandom()
         return AuditRecord(
@@ -78,22 +77,22 @@ final class RequestAudit {
         }
     }
 
-    /// Adds the last event. `response` is nil after a stream.
-    func end(_ response: APIResponse?, _ error: APIError?) {
+    /// Adds the last event. `response` is nil after a stream or a route, which sent `status`.
+    func end(_ response: APIResponse?, _ error: APIError?, status: Int, requestBody: Bytes) {
         guard let record else { return }
         for (key, value) in annotations.all { record.annotate(key, value) }
-        let code: Int = error?.code ?? response?.status ?? 200
+        let code: Int = error?.code ?? response?.status ?? status
         // Only requests that were let in may fill the log with their bodies.
         if info.target == .resource, isAllowed {
             let body: Bytes = response?.body ?? []
             if info.verb == "create", info.name.isEmpty,
                 let name: String = response?.createdKey.flatMap(ResourceKind.parse)?.name
-                    ?? Self.decode(error == nil ? body : request.body)?.path("metadata", "name")?
+                    ?? Self.decode(error == nil ? body : requestBody)?.path("metadata", "name")?
                     .stringValue
             {
                 record.setName(String(name.prefix(253)))
             }
-            record.setBodies(request: Self.decode(request.body), response: Self.decode(body))
+            record.setBodies(request: Self.decode(requestBody), response: Self.decode(body))
         }
         let success: JSON = ["metadata": [:], "code": .integer(Int64(code))]
         record.add(.complete, status: error?.status ?? success, to: &events)

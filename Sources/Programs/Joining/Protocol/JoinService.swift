@@ -53,11 +53,6 @@ public final class JoinService: Sendable {
         noteRevoked(try await store.records(under: HostRegistry.revokedPrefix))
     }
 
-    /// Serves the join routes and rejects removed hosts. Other requests go to `next`.
-    public func handler(before next: any HTTPHandler) -> any HTTPHandler {
-        JoinHandler(service: self, next: next)
-    }
-
     public func isRevoked(_ peer: PeerIdentity) -> Bool {
         revokedGroups.withLock { !$0.isDisjoint(with: peer.organizations) }
     }
@@ -80,12 +75,7 @@ public final class JoinService: Sendable {
         await following
     }
 
-    func answer(_ route: JoinRoute, _ request: HTTPRequest) async throws -> Bytes {
-        let body: Bytes = request.body
-        let isAdmin: Bool = request.head.peer?.organizations.contains(UserInfo.mastersGroup) == true
-        guard isAdmin || [.authority, .successors, .describe, .register].contains(route) else {
-            throw rejection(403, "this request needs a certificate of system:masters")
-        }
+    func answer(_ route: JoinRoute, _ body: Bytes) async throws -> Bytes {
         switch route {
         case .authority: return try JoinCoding.encode(rotation.running.apiTrust)
         case .successors: return try JoinCoding.encode(rotation.running.successors)
@@ -185,6 +175,7 @@ public final class JoinService: Sendable {
     private func register(_ request: JoinRequest) async throws -> JoinResponse {
         try await authenticate(request)
         let host: HostIdentity = request.host
+        AuditAnnotations.add("martlet.io/host", host.name)
         if request.token != nil { try await requireOutsidePool(host) }
         let isNewServer: Bool = request.token != nil && host.role == .server
         var files: [String: Bytes] = isNewServer ? try sharedKeys.read() : [:]

@@ -8,6 +8,7 @@ import Logging
 import NIOCore
 import NIOPosix
 import Objects
+package import PortRoutes
 package import Settings
 import Supervisor
 
@@ -53,26 +54,21 @@ package enum RestoredVolumes {
 
     private static func isName(_ text: String) -> Bool { NameRules.dnsSubdomain(text).isEmpty }
 
-    /// In a server, before the API. A node's certificate opens its own volumes only.
-    package struct Offer: HTTPHandler {
+    /// On a server's API port. A node's certificate opens its own volumes only.
+    package struct Offer: Sendable {
         private let directory: DataDirectory
-        private let next: any HTTPHandler
 
-        package init(_ directory: DataDirectory, next: any HTTPHandler) {
-            self.directory = directory
-            self.next = next
-        }
+        package init(_ directory: DataDirectory) { self.directory = directory }
 
-        package func handle(
-            _ head: HTTPRequestHead, _ stream: any HTTPServerStream
-        ) -> any HTTPRequestReceiver {
+        /// Nil unless a node asks about restored volumes.
+        package func route(for head: HTTPRequestHead) -> PortRoute? {
             guard head.path.hasPrefix(prefix), let peer = head.peer,
                 peer.organizations.contains("system:nodes"),
                 peer.commonName.hasPrefix("system:node:")
-            else { return next.handle(head, stream) }
+            else { return nil }
             let node = String(peer.commonName.dropFirst("system:node:".count))
             let volume = String(head.path.dropFirst(prefix.count))
-            return AsyncHTTPHandler(bodyBytesMax: 4096) { request, writer in
+            return PortRoute(bodyBytesMax: 4096) { request, _, writer in
                 guard isName(node), volume.isEmpty || isName(volume) else {
                     return VolumeStream.fail(writer, 400, "invalid name")
                 }
@@ -106,7 +102,7 @@ package enum RestoredVolumes {
                     }
                 default: writer.respond(status: 405)
                 }
-            }.handle(head, stream)
+            }
         }
 
         /// The rename comes first, so that a half-removed volume is never offered.

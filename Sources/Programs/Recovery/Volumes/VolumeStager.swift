@@ -57,7 +57,7 @@ package final class VolumeStager: Sendable {
 
     /// Serves the calls on a tunnel, whose server has authorized the client.
     package func handler(before next: any HTTPHandler) -> any HTTPHandler {
-        VolumeTransfer.Calls(next: next, admits: { _ in true }) { request in
+        VolumeTransfer.Calls(next: next) { request in
             let route: [String] = request.route
             guard route.count == 4, let call = VolumeCall(rawValue: route[2]),
                 NameRules.dnsSubdomain(route[3]).isEmpty

@@ -6,6 +6,7 @@ import Host
 import Identity
 import Joining
 import Objects
+package import PortRoutes
 import Settings
 import Streams
 
@@ -47,15 +48,14 @@ package enum VolumeTransfer {
     /// Serves the streams of `VolumeCall`, and passes all else on.
     struct Calls: HTTPHandler {
         let next: any HTTPHandler
-        let admits: @Sendable (HTTPRequestHead) -> Bool
         let serve: @Sendable (StreamRequest) async throws -> Void
 
-        private static let prefix: String = "/streams/\(VolumeCall.route)/"
+        fileprivate static let prefix: String = "/streams/\(VolumeCall.route)/"
 
         func handle(_ head: HTTPRequestHead, _ stream: any HTTPServerStream)
             -> any HTTPRequestReceiver
         {
-            guard head.path.hasPrefix(Self.prefix), admits(head) else {
+            guard head.path.hasPrefix(Self.prefix) else {
                 return next.handle(head, stream)
             }
             return StreamRouter(fallback: next, serve: serve).handle(head, stream)
@@ -66,14 +66,17 @@ package enum VolumeTransfer {
         head.peer?.organizations.contains(UserInfo.mastersGroup) == true
     }
 
-    /// In a server, before the API. Volumes hold anything, so only `system:masters` may ask.
-    package struct Relay: HTTPHandler {
+    /// On a server's API port. Volumes hold anything, so only `system:masters` may ask.
+    package struct Relay: Sendable {
         private let tunnels: AgentTunnels
-        private let next: any HTTPHandler
 
-        package init(tunnels: AgentTunnels, next: any HTTPHandler) {
-            self.tunnels = tunnels
-            self.next = Calls(next: next, admits: isFromAdministrator) { request in
+        package init(tunnels: AgentTunnels) { self.tunnels = tunnels }
+
+        /// Nil unless an administrator opens a stream of `VolumeCall`.
+        package func streams(for head: HTTPRequestHead) -> (any HTTPHandler)? {
+            guard head.path.hasPrefix(Calls.prefix), isFromAdministrator(head) else { return nil }
+            let otherMethods = AsyncHTTPHandler(bodyBytesMax: 0) { $1.respond(status: 405) }
+            return StreamRouter(fallback: otherMethods) { request in
                 let route: [String] = request.route
                 guard route.count > 1, let tunnel = await tunnels.open(to: route[1]) else {
                     throw StreamRefusal(503, "its agent is not connected")
@@ -84,12 +87,10 @@ package enum VolumeTransfer {
             }
         }
 
-        package func handle(
-            _ head: HTTPRequestHead, _ stream: any HTTPServerStream
-        ) -> any HTTPRequestReceiver {
-            guard head.path.hasPrefix(prefix), isFromAdministrator(head)
-            else { return next.handle(head, stream) }
-            return AsyncHTTPHandler(bodyBytesMax: 0) { _, writer in
+        /// Nil unless an administrator asks for a node's volumes.
+        package func route(for head: HTTPRequestHead) -> PortRoute? {
+            guard head.path.hasPrefix(prefix), isFromAdministrator(head) else { return nil }
+            return PortRoute { _, _, writer in
                 guard let tunnel = await tunnels.open(to: String(head.path.dropFirst(prefix.count)))
                 else { return VolumeStream.fail(writer, 503, "its agent is not connected") }
                 do {
@@ -102,7 +103,7 @@ package enum VolumeTransfer {
                 } catch {
                     VolumeStream.fail(writer, 502, "\(error)")
                 }
-            }.handle(head, stream)
+            }
         }
     }
 

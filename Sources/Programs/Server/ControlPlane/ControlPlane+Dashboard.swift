@@ -19,20 +19,19 @@ extension ControlPlane {
         options.authenticators.append { await sessions.authenticate($0) }
     }
 
-    /// The API server's handler with the dashboard in front.
-    func withDashboard(_ server: APIServer, _ signIn: SignInService?, _ group: any EventLoopGroup)
-        -> any HTTPHandler
+    /// Nil if it is disabled.
+    func dashboard(_ server: APIServer, _ signIn: SignInService?, _ group: any EventLoopGroup)
+        -> DashboardService?
     {
-        guard kubernetes.isEnabled(.dashboard) else { return server.handler }
+        guard kubernetes.isEnabled(.dashboard) else { return nil }
         var report = StoreReport(store: store, snapshotFolder: snapshotFolder) { [directory] in
             try? await Self.status(of: $0, directory, group)
         }
         report.backups = { [directory, store] in try await Self.backups(directory, store) }
-        let dashboard = DashboardService(
+        return DashboardService(
             clusterName: clusterName,
             sessions: Sessions(store: store), report: report, authorizer: server.access.authorizer,
-            signIn: signIn, authenticate: { try await server.authenticate($0) })
-        return dashboard.handler(before: server.handler)
+            signIn: signIn, authenticate: { try await server.access.authenticate(token: $0) })
     }
 
     /// What its owner knows it by: the folder in which it lives, which for a named cluster is that

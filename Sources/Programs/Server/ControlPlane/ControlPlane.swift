@@ -1,6 +1,7 @@
 import APIServer
 import Basics
 import Configuring
+import Dashboard
 import HTTP
 import Health
 import Host
@@ -51,6 +52,7 @@ struct ControlPlane {
         options.network = try network.systemNetwork(directory, kubernetes)
         options.network?.servers = try serverLister()
         options.log = log
+        options.bodyMemoryBytes = MemoryLimit.uploadBytes
         options.isOutOfService = isOutOfService
         options.planner = PlanProcess.planner(serviceRange: options.serviceRange, kubernetes)
         options.tokenKey = try AccessKeys(directory: directory).tokenKey()
@@ -69,20 +71,25 @@ struct ControlPlane {
         let server = APIServer(store: store, cache: cache, options: options)
         api.withLock { $0 = server }
         let join: JoinService? = try await joinService(server)
-        let handler = VolumeTransfer.Relay(
-            tunnels: server.tunnels,
-            next: RestoredVolumes.Offer(directory, next: withDashboard(server, signIn, group)))
-        let health = HealthExaminer(
-            name: options.tunnels.serverName, store: store, admin: admin, directory: directory)
-        var limits: HTTPLimits = self.limits
-        limits.connectionsMax = DescriptorLimit.apiConnectionsMax
+        let relay = VolumeTransfer.Relay(tunnels: server.tunnels)
+        var services = PortServices()
+        services.streams = relay.streams
+        services.routes = [relay.route, RestoredVolumes.Offer(directory).route]
+        if let join {
+            let health = HealthExaminer(
+                name: options.tunnels.serverName, store: store, admin: admin, directory: directory)
+            services.isRevoked = join.isRevoked
+            services.routes.append(join.route)
+            services.routes.append { health.route(for: $0, cache) }
+        }
+        if let pages = dashboard(server, signIn, group) { services.routes.append(pages.route) }
         let port = try await HTTPServer.start(
             host: join == nil ? replica.host : "0.0.0.0", port: replica.apiPort,
             tls: try CertificateFiles.server(
                 directory.pkiPath, replica.name, "api", authority: "api-ca",
                 log: log),
-            group: group, nodeGroup: APIServer.nodeEventLoops, limits: limits,
-            handler: join?.handler(before: health.handler(cache, before: handler)) ?? handler,
+            group: group, nodeGroup: APIServer.nodeEventLoops, limits: limits.forAPIPort,
+            handler: server.handler(with: services),
             onTunnel: { join?.isRevoked($0) == true ? $1.close() : server.tunnels.accept($0, $1) },
             log: log)
         log.info("\(replica.name) serves the Kubernetes API on port \(port.port)")

@@ -8,6 +8,12 @@ enum MemoryLimit {
     /// keyspace's own, and for everybody else.
     static var budgetBytes: Int { Int(min(bytes / 4, 2 << 30)) }
 
+    /// What the API's request bodies may take, and likewise the store's unfinished messages.
+    static var uploadBytes: Int { budgetBytes / 2 }
+
+    /// What a port's connections may take that have no credentials, or whose upload was refused.
+    static var connectionBytes: Int { Int(min(bytes / 16, 256 << 20)) }
+
     /// What entries may take that followers behind need.
     static var entryBytes: Int { Int(min(bytes / 8, 256 << 20)) }
 

@@ -32,6 +32,7 @@ package struct ServerProcess {
     package let options: ServerOptions
     /// Of all ports together.
     let budget = MemoryBudget(limitBytes: MemoryLimit.budgetBytes)
+    let uploads: ClaimPool = ClaimPool(limitBytes: MemoryLimit.uploadBytes)
 
     /// Runs until `stop` ends; then everything is synced and closed.
     package func run(until stop: StopLatch) async throws {
@@ -185,6 +186,8 @@ package struct ServerProcess {
         var limits = HTTPLimits()
         limits.connectionsMax = DescriptorLimit.connectionsMax / (layout.isStoreOnly ? 1 : 4)
         limits.budget = budget
+        limits.uploads = uploads
+        limits.expendableConnections = ClaimPool(limitBytes: MemoryLimit.connectionBytes)
         return limits
     }
 

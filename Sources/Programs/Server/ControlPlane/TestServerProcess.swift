@@ -67,11 +67,9 @@ package struct TestServerProcess: Sendable {
         await started.wait()
         if !stop.isRaised {
             do {
-                var limits = HTTPLimits()
-                limits.connectionsMax = DescriptorLimit.apiConnectionsMax
                 let listener: HTTPServer = try await HTTPServer.start(
-                    host: host, port: port, tls: tls, group: APIServer.eventLoops, limits: limits,
-                    handler: server.handler, log: log)
+                    host: host, port: port, tls: tls, group: APIServer.eventLoops,
+                    limits: HTTPLimits().forAPIPort, handler: server.handler, log: log)
                 log.info("serves the Kubernetes API on port \(listener.port)")
                 await stop.wait()
                 await listener.stop()

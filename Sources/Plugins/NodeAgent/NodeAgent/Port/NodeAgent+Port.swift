@@ -40,6 +40,10 @@ extension NodeAgent {
         let handler: any HTTPHandler = portHandler(port, api)
         var limits = HTTPLimits()
         limits.connectionsMax = 256
+        limits.isGuarded = true
+        // Strangers and refused uploads get at most half of the connections.
+        limits.expendableConnections = ClaimPool(
+            limitBytes: limits.connectionsMax / 2 * ConnectionPass.connectionBytes)
         var open: (server: HTTPServer, tls: TLSServerOptions)?
         var number: Int = port.number
         var told: String = ""
@@ -77,6 +81,7 @@ extension NodeAgent {
                     throw .init(status: 403, message: "this port is for the host and its pods")
                 }
                 try await access.check(request.head, now: .now())
+                writer.pass?.vouch()
                 guard request.head.method == "GET" else {
                     throw .init(status: 405, message: "this port serves only GET")
                 }
