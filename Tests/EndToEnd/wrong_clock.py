@@ -7,6 +7,7 @@ SHIM = r"""
 #define _GNU_SOURCE
 #include <dlfcn.h>
 #include <fcntl.h>
+#include <semaphore.h>
 #include <stdlib.h>
 #include <sys/time.h>
 #include <time.h>
@@ -37,6 +38,11 @@ time_t time(time_t *out) {
     clock_gettime(CLOCK_REALTIME, &now);
     if (out) *out = now.tv_sec;
     return now.tv_sec;
+}
+// The kernel compares this deadline with the true time.
+int sem_timedwait(sem_t *restrict semaphore, const struct timespec *restrict end) {
+    struct timespec true_end = {end->tv_sec - moved(), end->tv_nsec};
+    return sem_clockwait(semaphore, CLOCK_REALTIME, &true_end);
 }
 """
 

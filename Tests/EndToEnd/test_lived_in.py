@@ -1,0 +1,165 @@
+"""The parts of tools/lived-in that need no cluster: its plans, its check and its arguments."""
+
+import hashlib
+import itertools
+import json
+import random
+import sys
+import unittest
+
+from cluster import ROOT, run
+
+sys.path.insert(0, str(ROOT / "tools"))
+
+from drills.site import NotYet
+from lived_in.client import PASSWORD, Client
+from lived_in.ledger import ACCOUNTS, OPENING_BALANCE, Verdict, disagreements
+from lived_in.plan import LAPSES, SLIPS, WRECKS, generate
+
+PLANS = [generate(seed) for seed in range(-5, 300)]
+
+
+class PlanTests(unittest.TestCase):
+    def test_another_process_gets_the_same_plan_from_a_seed(self):
+        listed = run([f"{ROOT}/tools/lived-in", "--campaign", "undo", "--seed", "7", "--list"])
+        self.assertEqual(listed.out.splitlines(), list(map(str, generate(7))))
+
+    def test_every_plan_has_the_dangerous_cases(self):
+        for plan in PLANS:
+            self.assertTrue(any(step.events[:2] == ("switchover", "lag") and "rewind" in step.way
+                                for step in plan))
+            self.assertTrue(any(step.mistake in WRECKS for step in plan))
+            self.assertTrue(any(step.days > 1 for step in plan))
+            self.assertEqual({step.undoer for step in plan}, {"editor", "administrator"})
+
+    def test_seeds_differ_and_reach_each_mistake_with_each_user_who_may_undo_it(self):
+        self.assertEqual(len(set(map(tuple, PLANS))), len(PLANS))
+        self.assertEqual(
+            {(step.mistake, step.undoer) for plan in PLANS for step in plan},
+            {(one, user) for one in SLIPS + WRECKS + LAPSES for user in ("editor", "administrator")
+             if user == "administrator" or not one.needs_administrator})
+
+    def test_every_undo_can_be_asked_for(self):
+        for step in itertools.chain(*PLANS):
+            self.assertTrue(step.way != "object" or step.mistake.target)
+            self.assertNotEqual((step.undoer, step.way), ("editor", "cluster rewind"))
+
+    def test_bad_arguments_are_named(self):
+        for line, message in [("--hosts 2", "--hosts"), ("--campaign undo", "go together"),
+                              ("--campaign undo --seed 1 -- true", "takes no command"),
+                              ("--patience nan", "--patience")]:
+            done = run([f"{ROOT}/tools/lived-in", *line.split()], check=False)
+            self.assertEqual(done.code, 2)
+            self.assertIn(message, done.err.splitlines()[-1])
+
+
+class Model(Client):
+    """The real client, with applications in memory in place of the network."""
+
+    def __init__(self):
+        super().__init__(list, itertools.count().__next__)
+        self.rows, self.files, self.seedings, self.damage = [], {}, [["pod"]], []
+        self.balances = dict.fromkeys(range(ACCOUNTS), OPENING_BALANCE)
+        self.keyring = {"serial": "1a", "key": "k"}
+        self.passwords, self.reachable, self.failing = {PASSWORD}, {"keeper"}, set()
+        self.note_keyring()
+        self.renew_key()
+        self.upload(5)
+        for _ in range(30):
+            self.transfer()
+
+    def book(self, row, sign):
+        self.balances[row[1]] -= sign * row[3]
+        self.balances[row[2]] += sign * row[3]
+
+    def forget(self, index):
+        """Loses a whole transaction, so that the sums still agree."""
+        self.book(self.rows.pop(index), -1)
+
+    def request(self, name, path, fields, password):
+        answer = None
+        match name, path:
+            case _, "/transfer":
+                self.rows.append(list(fields.values()))
+                self.book(self.rows[-1], 1)
+            case _, "/books":
+                answer = {"transfers": self.rows, "accounts": list(self.balances.items()),
+                          "seedings": self.seedings, "damage": self.damage}
+            case _, "/upload":
+                self.files |= fields["files"]
+            case _, "/files":
+                answer = {file: hashlib.sha256(text.encode()).hexdigest()
+                          for file, text in self.files.items()}
+            case "keeper", "/renew":
+                answer = self.keyring["key"] = self.keyring["key"] + "k"
+            case _, "/report":
+                answer = self.keyring
+            case _, "/reaches":
+                answer = fields["name"] in self.reachable
+        status = 502 if path in self.failing else 200 if password in self.passwords else 401
+        return status, json.dumps(answer).encode()
+
+
+class CheckTests(unittest.TestCase):
+    def test_each_fault_is_caught_as_what_it_is(self):
+        self.assertEqual(Model().look().faults, [])
+        for kind, message, harm in [
+            ("losses", "1 of 30 acknowledged transfers are gone: 30", lambda m: m.forget(-1)),
+            ("losses", "there twice", lambda m: m.rows.append(m.rows[0])),
+            ("losses", "not as they were sent: 1", lambda m: m.rows[0].__setitem__(3, 500)),
+            ("losses", "disagree with the transfers: 1, 10", lambda m: m.book(m.rows[0], 1)),
+            ("losses", "disagree with the transfers: 4", lambda m: m.balances.pop(4)),
+            ("losses", "has run 2 times", lambda m: m.seedings.append(["other"])),
+            ("losses", "damaged: invalid page", lambda m: m.damage.append("invalid page")),
+            ("losses", "5 of 5 files are gone", lambda m: m.files.clear()),
+            ("losses", "other contents: 02/2", lambda m: m.files.update({"02/2": ""})),
+            ("losses", "retired, not 1a", lambda m: m.keyring.update(serial="retired")),
+            ("losses", "an older one", lambda m: m.keyring.update(key="k")),
+            ("losses", "an unknown one", lambda m: m.keyring.update(key="x")),
+            ("breaches", "wrong password", lambda m: m.passwords.add("wrong")),
+            ("breaches", "reaches web.shop", lambda m: m.reachable.add("web.shop")),
+            ("breaches", "reaches db.shop", lambda m: m.reachable.add("db.shop")),
+            ("outages", "no policy guards", lambda m: m.reachable.clear()),
+            *(("outages", f"{path} answers 502", lambda m, path=path: m.failing.add(path))
+              for path in ("/books", "/transfer", "/files", "/report", "/renew", "/reaches")),
+        ]:
+            with self.subTest(message):
+                model = Model()
+                harm(model)
+                verdict = model.look()
+                [fault] = verdict.faults
+                self.assertIn(message, fault)
+                self.assertEqual(getattr(verdict, kind), [fault])
+
+    def test_a_transfer_without_an_answer_may_be_there_or_not(self):
+        model = Model()
+        model.failing.add("/transfer")
+        for _ in range(2):
+            self.assertRaises(NotYet, model.transfer)
+        model.failing.clear()
+        model.forget(-1)
+        self.assertEqual(model.look().faults, [])
+
+    def test_a_restore_excuses_exactly_what_came_after_its_instant(self):
+        for seed in range(100):
+            rng, model = random.Random(seed), Model()
+            last_saved, lost = rng.randint(1, 30), rng.randint(1, 30)
+            saved = dict(model.files), dict(model.keyring)
+            model.upload(2)
+            model.renew_key()
+            model.files, model.keyring = saved
+            model.forget(lost - 1)
+            model.ledger = model.ledger.until(model.ledger.transfers[last_saved])
+            self.assertEqual(len(model.look().faults), lost <= last_saved, seed)
+
+    def test_martlets_reports_are_compared_with_the_truth(self):
+        down = Verdict(outages=["the shop answers 502"])
+        self.assertEqual(disagreements(Verdict(), [], []), [])
+        self.assertEqual(disagreements(down, [], ["no backend"]), [])
+        self.assertEqual(disagreements(down, [], []),
+                         ["`why` finds nothing, but the shop answers 502"])
+        self.assertEqual(len(disagreements(Verdict(), ["nodes"], ["no backend"])), 2)
+
+
+if __name__ == "__main__":
+    unittest.main()
