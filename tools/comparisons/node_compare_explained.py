@@ -5,6 +5,7 @@ from collections import Counter
 from collections.abc import Callable
 from dataclasses import dataclass
 
+from node_compare_causes import Past, after_restart, is_abandoned, is_opened_token, is_repeated_init
 from node_compare_summary import Summary
 
 
@@ -15,13 +16,15 @@ class Difference:
     theirs: Summary
     # Asks the kubelet's runtime about a container, by its name.
     lacks_earlier_run: Callable[[str], bool]
+    past: Past
+    oracle: str = "kubelet"
 
     @property
     def values(self) -> tuple[object, object]:
         return self.ours.get(self.key), self.theirs.get(self.key)
 
     def __str__(self) -> str:
-        return "{}: Martlet {!r}, kubelet {!r}".format(self.key, *self.values)
+        return f"{self.key}: Martlet {self.values[0]!r}, {self.oracle} {self.values[1]!r}"
 
 
 @dataclass(frozen=True)
@@ -60,6 +63,11 @@ def is_closed_volume(difference: Difference) -> bool:
     return ours == "drwxr-xr-x 0 0" and bool(re.fullmatch(r"drwxrw[xs]rw[xt] 0 \d+", str(theirs)))
 
 
+# The kubelet judges a removed OnFailure container by the exit code of the run before, and fails the
+# pod if that was 0. Martlet follows the restart policy. The pods part ways there, so Martlet's is
+# compared with what it was before, and must then end when it is deleted.
+ABANDONED = "pod failed for an earlier success"
+
 EXCUSES: list[Excuse] = [
     Excuse("newer than 1.34", r"allocatedResources|resources|pod event ResizeStarted", only_ours,
            "Martlet follows Kubernetes 1.36, whose kubelet reports these."),
@@ -94,17 +102,30 @@ EXCUSES: list[Excuse] = [
     Excuse("forgotten last state", r"\w+ lastState", is_forgotten,
            "The kubelet forgets an earlier run of a restarted container once its runtime has no"
            " record of it. Martlet keeps it in the status."),
+    Excuse("init container run twice", r"init\d+ .*",
+           lambda one: is_repeated_init(one.key, one.ours, one.theirs, one.past),
+           "While no main container runs, the kubelet repeats an init container of which its"
+           " runtime has no record. Martlet knows from the status that it has succeeded."),
+    Excuse("token after a debugger", r"\w+ file (/v/projected|/var/.*/serviceaccount)/token",
+           lambda one: is_opened_token(one.key, one.ours, one.theirs, one.past),
+           "Once a debugger has another user, the kubelet gives the next token to root, with the"
+           " volume's mode unless there is an fsGroup. Martlet keeps its owner and mode."),
 ]
 
 
-def differences(ours: Summary, theirs: Summary,
-                lacks_earlier_run: Callable[[str], bool]) -> tuple[list[Difference], Counter[str]]:
+def differences(ours: Summary, theirs: Summary, lacks_earlier_run: Callable[[str], bool],
+                past: Past) -> tuple[list[Difference], Counter[str]]:
     """Those without an excuse, and how often each excuse was used."""
+    if is_abandoned(theirs, past):
+        expected = after_restart(ours, past)
+        return [Difference(key, ours, expected, lacks_earlier_run, past, "expected")
+                for key in sorted({*ours, *expected})
+                if ours.get(key) != expected.get(key)], Counter([ABANDONED])
     found: list[Difference] = []
     used: Counter[str] = Counter()
     for key in sorted({*ours, *theirs}):
         if ours.get(key) != theirs.get(key):
-            difference = Difference(key, ours, theirs, lacks_earlier_run)
+            difference = Difference(key, ours, theirs, lacks_earlier_run, past)
             names = [excuse.name for excuse in EXCUSES
                      if re.fullmatch(excuse.keys, key) and excuse.holds(difference)]
             used.update(names[:1])

@@ -6,7 +6,7 @@ import time
 from collections import Counter, deque
 from dataclasses import dataclass
 
-from node_compare_explained import EXCUSES, differences
+from node_compare_explained import ABANDONED, EXCUSES, differences
 from node_compare_inputs import add_login
 from node_compare_pods import RIGHT_LOGINS, WRONG_LOGINS, Scenario
 from node_compare_site import BASE, Site
@@ -60,13 +60,18 @@ class Play:
         if self.name == REMOVAL and not late:
             self.is_over = True
             return
+        if self.attempt.has_parted and not late:
+            self.advance()
+            return
         if (latest := [twin.summary() for twin in twins]) != self.seen:
             self.seen, self.changed = latest, now
-        found, used = differences(latest[0], latest[1], self.attempt.theirs.lacks_earlier_run)
+        found, used = differences(latest[0], latest[1], self.attempt.theirs.lacks_earlier_run,
+                                  self.attempt.past)
         found = [one for one in found if one.key not in self.reported]
         if found and not late and now - self.changed < self.options.patience * self.attempt.number:
             return
         self.excused |= set(used)
+        self.attempt.has_parted = ABANDONED in used
         self.reported |= {one.key for one in found}
         lines = [f"the pod of {side} did not settle" for side in late] or list(map(str, found))
         lines += [f"{twin.side}: {json.dumps(twin.pod['status'])}" for twin in twins if late]
@@ -112,7 +117,7 @@ def play(site: Site, seeds: list[int], options: Options) -> int:
         if all(one.condition is None for one in plays):
             with site.agents_away():
                 for one in plays:
-                    one.attempt.while_away()
+                    one.attempt.while_away(one.seen[0])
             for one in plays:
                 one.advance()
         # The containers' files announce nothing. Changes that come close together are taken as one.
@@ -137,8 +142,8 @@ def play(site: Site, seeds: list[int], options: Options) -> int:
                 waiting.appendleft((one.seed, number + 1))
             else:
                 failed += 1
-    for excuse in EXCUSES:
-        print(f"excused in {excused[excuse.name]} seeds: {excuse.name}")
+    for name in *(excuse.name for excuse in EXCUSES), ABANDONED:
+        print(f"excused in {excused[name]} seeds: {name}")
     print(f"{len(seeds) - failed - len(repeated)} seeds agreed at once")
     for seed in sorted(repeated):
         print(f"retried: seed {seed} agreed only on a retry")

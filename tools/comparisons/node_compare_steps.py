@@ -7,6 +7,7 @@ from pathlib import Path
 
 import wire
 from cluster import wait_for
+from node_compare_causes import Past
 from node_compare_images import PLAIN, RENAMED
 from node_compare_inputs import add_claim, add_login, push
 from node_compare_pods import GATE, OBSTACLES, REJECTIONS, Json, Scenario
@@ -162,6 +163,9 @@ class Attempt:
             push(site, self.prefix)
         self.twins = [Twin(site, scenario, self.prefix, side) for side in SIDES]
         self.theirs = self.twins[SIDES.index(THEIRS)]
+        self.past = Past(scenario.spec)
+        # After an accepted difference that ends only one of the pods, no step can be compared.
+        self.has_parted = False
 
     def steps(self) -> Iterator[Wait]:
         yield "start", always
@@ -197,7 +201,7 @@ class Attempt:
             yield from self.step(step)
         yield "away", None
         yield f"the agent's restart, with {self.scenario.away}", always
-        for step in self.scenario.after:
+        for step in [] if self.has_parted else self.scenario.after:
             yield from self.step(step)
         self.delete()
         yield "delete", always
@@ -222,6 +226,7 @@ class Attempt:
         name = self.choose(needs.get(verb, lambda spec: True))
         if name is None or (verb == "debug" and "debug" in self.theirs.specs):
             return
+        self.past.verbs.add(verb)
         if verb == "edit":
             self.site.send("PATCH", f"{BASE}/configmaps/{self.prefix}-settings",
                            {"data": {"a": "new"}})
@@ -300,7 +305,8 @@ class Attempt:
                 (twin.out / "ending").touch()
                 twin.written = self.site.send("DELETE", twin.path)
 
-    def while_away(self) -> None:
+    def while_away(self, ours: Summary) -> None:
+        self.past.before = ours
         away = self.scenario.away
         name = self.choose(lambda spec: True)
         if away == "delete":
@@ -331,6 +337,8 @@ class Attempt:
             spared = {"prune all": set(), "prune one": set(ids) - {name}}.get(away, set(running))
             spared |= twin.would_run_again()
             twin.expect_end(*set(running) - spared)
+            if twin is self.theirs:
+                self.past.pruned = set(ids) - spared
             for container in self.site.listed(side, "Containers", uid):
                 if container not in map(ids.get, spared):
                     self.site.call(side, "RemoveContainer", wire.field(1, container))
