@@ -18,8 +18,10 @@ from hosts import Lan
 # Routes that no discovery document lists.
 API_PATHS = [
     *(f"/martlet/v1/{name}" for name in
-      "apply changes deleted diff export history parse plan revision rewind undo".split()),
-    *(f"/dashboard/{name}" for name in ("", "api/session", "api/provider", "api/store")),
+      "apply changes deleted diff export history move parse plan restore revision rewind undo why"
+      .split()),
+    *(f"/dashboard/{name}" for name in
+      ("", "api/cluster", "api/session", "api/provider", "api/store")),
     "/.well-known/openid-configuration", "/openid/v1/jwks", "/openapi/v2", "/openapi/v3",
     "/healthz", "/livez", "/readyz", "/metrics", "/metrics/slis", "/version",
 ]

@@ -1,6 +1,7 @@
 """Data directories and snapshots of released versions open whole and cause no rollout."""
 
 import json
+import os
 import pathlib
 import shutil
 import unittest
@@ -116,3 +117,51 @@ class Release03Tests(ReleaseChecks, unittest.TestCase):
 
 class Release04Tests(Release03Tests):
     release = "0.4"
+
+
+class Release05Tests(Release03Tests):
+    release = "0.5"
+
+    def check_features(self, cluster):
+        super().check_features(cluster)
+        standard = cluster.get_json("storageclass", "standard")
+        self.assertEqual((standard["metadata"]["uid"], standard["provisioner"]),
+                         ("d4f46c76-078d-4695-a185-a7df3d21a01a", "martlet.io/local-path"))
+        own = run([MARTLET, "--version"]).out.split()[1]
+        wait_for("the node's new release", lambda: own == cluster.get_json(
+            "node", "node-1")["metadata"]["annotations"]["martlet.io/release"])
+
+        def config(*words):
+            return run([MARTLET, "config", *words, "--data-dir", cluster.directory]).out.strip()
+
+        # The stored settings take a change, and the upgrade itself has made none.
+        config("set", "history-retention", "7h")
+        self.assertEqual(config("get", "history-retention"), "7h")
+        stored, for_hosts = (json.loads(cluster.etcdctl(
+            "get", "/martlet/settings/" + key, "--print-value-only").out)
+            for key in ("cluster", "hosts"))
+        self.assertEqual([change["after"] for change in stored["history"]],
+                         [{"history-retention": "7h"}])
+        self.assertEqual(for_hosts["values"], {"history-retention": "7h"})
+
+    def test_a_restart_keeps_the_environment_the_seals_and_the_cluster_version(self):
+        directory = FOLDER / "cluster"
+        remembered = json.loads((directory / "flags.json").read_text())["environment"]
+        files = [directory / f"replica-{number}/{name}" for number in (1, 2, 3)
+                 for name in ("keyspace/data.mdb", "cluster-version")]
+        opened = [self.enterContext(file.open("rb")) for file in files]
+        settings = json.loads((directory / "settings.json").read_text())
+        self.addCleanup(run, [MARTLET, "stop", "--now", "--data-dir", str(directory)], check=False)
+        shell = {name: value for name, value in os.environ.items() if name not in remembered}
+        run([MARTLET, "start", "--data-dir", str(directory)], cwd=FOLDER, timeout=120,
+            env={**shell, "HOME": str(FOLDER), "PATH": "/usr/bin"})
+        pid = int((directory / "replica-1.pid").read_text())
+        variables = pathlib.Path(f"/proc/{pid}/environ").read_text().split("\0")
+        remembered["PATH"] = ":".join(dict.fromkeys(remembered["PATH"].split(":")))
+        self.assertEqual({"=".join(pair) for pair in remembered.items()} - set(variables), set())
+        self.assertIn("127.0.0.1:16443", (directory / "kubeconfig").read_text())
+        self.assertLessEqual(settings.items(),
+                             json.loads((directory / "settings.json").read_text()).items())
+        # A replica that rejected its seal or its cluster version would have made a new file.
+        self.assertEqual([file.stat().st_ino for file in files],
+                         [os.fstat(file.fileno()).st_ino for file in opened])
