@@ -14,6 +14,8 @@ API, BALANCER, INGRESS = "192.0.2.119", "192.0.2.120", "192.0.2.121"
 EXCLUDED = "node.kubernetes.io/exclude-from-external-load-balancers"
 PROCESS = "--runtime", "process"
 PREVIOUS = os.environ.get("MARTLET_TEST_PREVIOUS")
+# This is the last release whose hosts give an address up when they lose the store.
+RELEASE_0_4 = os.environ.get("MARTLET_TEST_RELEASE_0_4")
 
 
 def has(machine, address=BALANCER):
@@ -46,6 +48,12 @@ def block_store(machine, is_blocked):
     rules = ("add table ip cut; add chain ip cut out { type filter hook output priority 0; };"
              " add rule ip cut out tcp dport 6443 drop")
     machine.run("nft", "-f", "-", input=rules if is_blocked else "delete table ip cut")
+
+
+def outlast_lifetime(holder):
+    """The kernel reports each extension. Twelve of them outlast the address's lifetime."""
+    holder.run("bash", "-c", f"grep -m 12 '^[0-9].* {BALANCER}/32 '"
+               " <(timeout 30 ip -oneline monitor address 2>&1)")
 
 
 def ask_anew():
@@ -91,9 +99,7 @@ class KeptAddresses(unittest.TestCase):
     def test_2_the_holder_serves_on_without_its_lease(self):
         block_store(self.agent, True)
         wait_for("the end of its Lease", lambda: not lease_holder(self.first))
-        # The kernel reports each extension. Twelve of them outlast the address's lifetime.
-        self.agent.run("bash", "-c", f"grep -m 12 '^[0-9].* {BALANCER}/32 '"
-                       " <(timeout 30 ip -oneline monitor address 2>&1)")
+        outlast_lifetime(self.agent)
         self.assertEqual(ask_anew(), "web")
         self.assertEqual([server.name for server in self.servers if has(server)], [])
         self.assertEqual(published(self.first, "service", "web"), [BALANCER])
@@ -152,9 +158,30 @@ class TwoHosts(unittest.TestCase):
         wait_for("its return", lambda: has(self.agent))
         HOST.wait("web", BALANCER)
 
+    def check_that_the_agent_serves_on_without_its_lease(self):
+        self.start()
+        block_store(self.agent, True)
+        wait_for("the end of its Lease", lambda: not lease_holder(self.server))
+        outlast_lifetime(self.agent)
+        self.assertEqual(ask_anew(), "web")
+        self.assertFalse(has(self.server))
+        self.assertEqual(published(self.server, "service", "web"), [BALANCER])
+        block_store(self.agent, False)
+        wait_for("a new Lease", lambda: lease_holder(self.server) == "agent")
+
     @unittest.skipUnless(PREVIOUS, "MARTLET_TEST_PREVIOUS names the previous release's martlet")
-    def test_an_older_server_takes_the_holder_for_a_stranger_until_it_is_back(self):
+    def test_a_server_of_the_previous_release_leaves_the_holder_its_address(self):
         self.server.install(PREVIOUS)
+        self.check_that_the_agent_serves_on_without_its_lease()
+
+    @unittest.skipUnless(PREVIOUS, "MARTLET_TEST_PREVIOUS names the previous release's martlet")
+    def test_an_agent_of_the_previous_release_keeps_its_address(self):
+        self.agent.install(PREVIOUS)
+        self.check_that_the_agent_serves_on_without_its_lease()
+
+    @unittest.skipUnless(RELEASE_0_4, "MARTLET_TEST_RELEASE_0_4 names that release's martlet")
+    def test_an_older_server_takes_the_holder_for_a_stranger_until_it_is_back(self):
+        self.server.install(RELEASE_0_4)
         self.start()
         block_store(self.agent, True)
         wait_for("its report", lambda: not published(self.server, "service", "web"))
@@ -164,9 +191,9 @@ class TwoHosts(unittest.TestCase):
         wait_for("the address", lambda: published(self.server, "service", "web") == [BALANCER])
         HOST.wait("web", BALANCER)
 
-    @unittest.skipUnless(PREVIOUS, "MARTLET_TEST_PREVIOUS names the previous release's martlet")
+    @unittest.skipUnless(RELEASE_0_4, "MARTLET_TEST_RELEASE_0_4 names that release's martlet")
     def test_an_older_agent_holds_an_address_and_is_succeeded(self):
-        self.agent.install(PREVIOUS)
+        self.agent.install(RELEASE_0_4)
         self.start()
         block_store(self.agent, True)
         self.addCleanup(block_store, self.agent, False)
