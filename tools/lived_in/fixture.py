@@ -10,10 +10,12 @@ A step that fails, or does not end within the site's patience, raises `drills.le
 
 import base64
 import json
+import re
 import shlex
 import shutil
 import time
 from collections.abc import Iterator
+from concurrent.futures import ThreadPoolExecutor
 from contextlib import contextmanager, suppress
 from functools import partial
 
@@ -194,10 +196,11 @@ class LivedIn:
         work("thursday")
         self.server.must(f"martlet store compact {self.revision()} --data-dir /var/lib/martlet")
         work("friday")
-        for name in HOLDERS * 24:
-            # This is an hour of renewals, ten seconds apart.
-            self.site.until("a Lease is not renewed",
-                            partial(self.client.ask, name, "/renew", times=360))
+        # Each turn stands for half an hour of renewals, ten seconds apart.
+        renew = partial(self.client.ask, path="/renew", times=180)
+        with ThreadPoolExecutor() as pool:
+            for _ in range(48):
+                self.site.until("a Lease is not renewed", lambda: list(pool.map(renew, HOLDERS)))
         self.stop_for(3)
         self.settle()
 
@@ -269,7 +272,7 @@ class LivedIn:
             for path in sorted(host.home.glob("log/pods/*/*/*.log")):
                 with suppress(FileNotFoundError):
                     rows = [row[:250] for row in path.read_text(errors="replace").splitlines()
-                            if "no action" not in row and "password" not in row]
+                            if not re.search("no action|password|pg_hba", row)]
                     lines += [f"--- {path.relative_to(host.home)}", *rows[-20:]] if rows else []
         return "\n".join(lines)
 

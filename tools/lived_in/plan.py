@@ -26,7 +26,8 @@ SLIPS = (
     Mistake("kubectl delete service web", "service/web"),
     Mistake("kubectl set selector service web app=wbe", "service/web"),
     Mistake("kubectl scale deployment web --replicas=0", "deployment/web"),
-    Mistake("kubectl annotate ingress web nginx.ingress.kubernetes.io/auth-type-", "ingress/web"),
+    Mistake("kubectl annotate ingress web nginx.ingress.kubernetes.io/auth-type-"
+            " nginx.ingress.kubernetes.io/auth-secret-", "ingress/web"),
     Mistake("kubectl delete networkpolicies --all"),
     Mistake("helm upgrade web CHART --reuse-values --set database=staging"),
 )
