@@ -1,6 +1,7 @@
 """A Martlet cluster under test: started by the real binary, in a directory and on ports of its own."""
 
 import collections
+import contextvars
 import json
 import os
 import pathlib
@@ -10,6 +11,8 @@ import socket
 import subprocess
 import tempfile
 import time
+
+import polled_reads
 
 ROOT = pathlib.Path(__file__).resolve().parents[2]
 BINARIES = pathlib.Path(os.environ.get("MARTLET_TEST_BINARIES", ROOT / ".build" / "release"))
@@ -53,6 +56,9 @@ def free_ports(count):
     raise RuntimeError("no free ports")
 
 
+IS_WAITING = contextvars.ContextVar("is_waiting", default=False)
+
+
 def wait_for(what, condition, seconds=60, every=None):
     """Polls until `condition()` is true and answers its value. Without `every`, a long wait polls
     less often, because each kubectl takes processor time from the cluster."""
@@ -60,6 +66,7 @@ def wait_for(what, condition, seconds=60, every=None):
     end = start + seconds
     last = None
     while time.monotonic() < end:
+        before = IS_WAITING.set(True)
         try:
             value = condition()
             if value:
@@ -69,6 +76,8 @@ def wait_for(what, condition, seconds=60, every=None):
         except (LookupError, StopIteration, FileNotFoundError) as error:
             # A field or an item that is not there yet, or a file that has just gone.
             last = repr(error)
+        finally:
+            IS_WAITING.reset(before)
         pause = min(0.5, 0.1 + (time.monotonic() - start) / 10)
         time.sleep(pause if every is None else every)
     raise AssertionError(f"not within {seconds} s: {what} (last: {last})")
@@ -92,6 +101,12 @@ def run(command, input=None, timeout=60, env=None, check=True, cwd=None):
     if check and done.returncode != 0:
         raise AssertionError(f"{' '.join(command)}: {result}")
     return result
+
+
+def polled(kubeconfig, arguments, open_socket=socket.socket):
+    """Within `wait_for`, the result of a plain `kubectl get` without starting it; else None."""
+    out = polled_reads.read(KUBECTL, kubeconfig, arguments, open_socket) if IS_WAITING.get() else None
+    return None if out is None else Result(subprocess.CompletedProcess(arguments, 0, out, ""))
 
 
 def is_quick():
@@ -197,6 +212,8 @@ class Cluster:
         command = [KUBECTL, "--kubeconfig", self.directory + "/kubeconfig"]
         if context:
             command += ["--context", context]
+        elif result := polled(self.directory + "/kubeconfig", arguments):
+            return result
         env = {**os.environ, "HOME": self.scratch or "/tmp", "KUBE_EDITOR": "true"}
         return run(command + list(arguments), input=input, timeout=timeout, check=check, env=env)
 

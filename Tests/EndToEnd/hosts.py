@@ -9,7 +9,7 @@ import signal
 import subprocess
 import tempfile
 
-from cluster import KUBECTL, MARTLET, is_gone, run, wait_for
+from cluster import KUBECTL, MARTLET, is_gone, polled, run, wait_for
 from network import HOST, SERVER, Place, find_process, require_isolated_root
 
 SWITCH = "192.0.2.254"
@@ -125,7 +125,8 @@ class Machine(Place):
         return self.run("martlet", "token", "create", "--role", role, *flags).out.strip()
 
     def kubectl(self, *arguments, **options):
-        return self.run(KUBECTL, "--request-timeout=20s", *arguments, **options)
+        return (polled(self.data / "kubeconfig", arguments, self.open_socket)
+                or self.run(KUBECTL, "--request-timeout=20s", *arguments, **options))
 
     def get(self, *arguments):
         return json.loads(self.kubectl("get", *arguments, "-o", "json").out)

@@ -4,14 +4,14 @@ import json
 import tempfile
 import unittest
 
-from cluster import BINARIES, ROOT, run, wait_for
+from cluster import run, wait_for
 from gateway_objects import definitions, gateway, listener
 from hosts import Lan, is_ready
 from images import BUSYBOX, require_containerd
 from ingress_objects import ingress
+from packaged import LINK_SECONDS, packages
 
-# For tools/package, which links beside the clusters of other modules.
-EXTRA_SECONDS = 900
+EXTRA_SECONDS = LINK_SECONDS
 SERVE = ("mkdir /tmp/www; cd /tmp/www; echo $NODE >index.html; head -c 300000 /dev/zero >large;"
          " exec httpd -f -p 8080")
 # The pods leave a lost node at once instead of after five minutes.
@@ -25,9 +25,7 @@ class FiveHostTests(unittest.TestCase):
     def setUpClass(cls):
         require_containerd()
         folder = cls.enterClassContext(tempfile.TemporaryDirectory(prefix="martlet-package-"))
-        built = run([f"{ROOT}/tools/package", "--fast", "--only", "deb", "--allow-quick",
-                     "--binaries", str(BINARIES), "--output", folder], timeout=EXTRA_SECONDS)
-        run(["dpkg-deb", "-x", built.out.splitlines()[-1], folder])
+        run(["dpkg-deb", "-x", packages(folder)[-1], folder])
         cls.lan = Lan(programs=folder + "/usr/bin")
         cls.addClassCleanup(cls.lan.close)
         cls.s1, cls.s2, cls.s3, cls.a1, cls.a2 = map(cls.lan.add, ["s1", "s2", "s3", "a1", "a2"])

@@ -9,11 +9,11 @@ import subprocess
 import tempfile
 import unittest
 
-from cluster import BINARIES, KUBECTL, ROOT, run, wait_for
+from cluster import KUBECTL, ROOT, run, wait_for
 from images import Image, require_containerd
+from packaged import LINK_SECONDS, packages
 
-# For tools/package, which links beside the clusters of other modules.
-EXTRA_SECONDS = 900
+EXTRA_SECONDS = LINK_SECONDS
 # What a privileged container gets.
 ENTER = """
     mount --bind "$0" "$0" && cd "$0"
@@ -55,14 +55,11 @@ class TarballTests(unittest.TestCase):
             raise unittest.SkipTest("it changes the network; use Tests/EndToEnd/run.py")
         cls.folder = pathlib.Path(
             cls.enterClassContext(tempfile.TemporaryDirectory(prefix="martlet-e2e-")))
-        _, tarball, image = run(
-            [f"{ROOT}/tools/package", "--fast", "--only", "tarball", "--only", "image",
-             "--allow-quick", "--binaries", str(BINARIES), "--output", str(cls.folder)],
-            timeout=EXTRA_SECONDS).out.splitlines()[-3:]
-        run(["sha256sum", "-c", "SHA256SUMS"], cwd=cls.folder)
+        sums, tarball, image, _ = packages(cls.folder)
+        run(["sha256sum", "-c", "SHA256SUMS"], cwd=os.path.dirname(sums))
         for archive in tarball, image:
             run(["tar", "-xf", archive, "-C", str(cls.folder)])
-        cls.unpacked = pathlib.Path(tarball.removesuffix(".tar.xz"))
+        cls.unpacked = cls.folder / os.path.basename(tarball).removesuffix(".tar.xz")
         cls.root = cls.folder / "root"
         (cls.root / "out").mkdir(parents=True)
         [manifest] = json.loads((cls.folder / "manifest.json").read_text())
