@@ -1,31 +1,30 @@
 """Runs the end-to-end tests and ends with one line: `N passed, N failed, N skipped`.
 
-Each module runs in its own network, mount and PID namespaces (tools/isolated). Modules run in
-parallel, except those that set `RUN_ALONE = True`. Numbered tests build on one another, so
-selecting one also selects the earlier ones of its class. A module's `EXTRA_SECONDS` are added to
-its timeout. A module also fails if its programs report a trap or a blocking call (reports.py).
+Each module runs in its own network, mount and PID namespaces (tools/isolated). Modules overlap
+as tools/testing/jobs.tsv allows, unless they set `RUN_ALONE = True`. Numbered tests build on one
+another, so selecting one also selects the earlier ones of its class. A module's `EXTRA_SECONDS` are
+added to its timeout. It also fails if its programs report a trap or a blocking call (reports.py).
 """
 
 import argparse
-import collections
+import contextlib
 import importlib
-import json
 import os
 import pathlib
 import re
 import signal
-import subprocess
 import sys
 import tempfile
-import time
 import unittest
-from concurrent.futures import ThreadPoolExecutor
-from dataclasses import dataclass
+from dataclasses import replace
 
 import reports
 
 HERE = pathlib.Path(__file__).resolve().parent
-ISOLATED = HERE.parents[1] / "tools" / "isolated"
+sys.path.append(str(HERE.parents[1] / "tools"))
+from testing import modules, running, summary, table
+from testing.jobs import Counts
+from testing.schedule import Schedule, packed
 
 
 class Loader(unittest.TestLoader):
@@ -47,26 +46,6 @@ class CountingResult(unittest.TextTestResult):
         self.passed += 1
 
 
-@dataclass
-class Outcome:
-    module: str
-    seconds: float
-    passed: int
-    failed: int
-    skipped: int
-    # The names and tracebacks of the failed tests.
-    details: str
-    # Why each skipped test was skipped.
-    reasons: list
-    cpu_seconds: float
-
-    def __str__(self):
-        skipped = f", {self.skipped} skipped" if self.skipped else ""
-        failed = f", {self.failed} FAILED" if self.failed else ""
-        return (f"{self.seconds:5.0f} s {self.cpu_seconds:4.0f} s of CPU  {self.module}: "
-                f"{self.passed} ok{skipped}{failed}")
-
-
 def load(module, part):
     loader = Loader()
     loader.testNamePatterns = [f"*{part}*"]
@@ -74,10 +53,9 @@ def load(module, part):
 
 
 def select(part, names, only_lists):
-    """The modules with matching tests: those to run in parallel, and those to run alone."""
-    parallel, alone = [], []
-    # Large modules first, so that the last ones to finish are short.
-    for path in sorted(HERE.glob("test_*.py"), key=lambda path: -path.stat().st_size):
+    """The modules with matching tests."""
+    chosen = []
+    for path in sorted(HERE.glob("test_*.py")):
         if names and path.stem not in names:
             continue
         try:
@@ -88,9 +66,16 @@ def select(part, names, only_lists):
             text = path.stem + path.read_text()
             if only_lists and not all(word in text for word in part.split(".")):
                 continue
-        is_alone = getattr(sys.modules.get(path.stem), "RUN_ALONE", False)
-        (alone if is_alone else parallel).append(path.stem)
-    return parallel, alone
+        chosen.append(path.stem)
+    return chosen
+
+
+def described(job, timeout=modules.LIMIT_SECONDS):
+    """A module's job with what only an import tells: its time limit and its number of tests."""
+    # A run reports the import error.
+    with contextlib.suppress(Exception):
+        job = replace(job, tests=load(job.name, "").countTestCases())
+    return replace(job, limit=timeout + getattr(sys.modules.get(job.name), "EXTRA_SECONDS", 0))
 
 
 def shorten(text):
@@ -127,39 +112,18 @@ def work(module, report, part):
     failures += [f"FAILED {test}: unexpected success\n" for test in result.unexpectedSuccesses]
     failures += [f"FAILED {module}: {fault}\n" for fault in faults]
     pathlib.Path(report).write_text(
-        json.dumps([result.passed, len(failures), len(result.skipped), "".join(failures),
-                    [reason for _, reason in result.skipped], sum(os.times()[:4])]))
-
-
-def run_isolated(module, arguments):
-    start = time.monotonic()
-    timeout = arguments.timeout + getattr(sys.modules.get(module), "EXTRA_SECONDS", 0)
-    with tempfile.NamedTemporaryFile() as report, tempfile.TemporaryFile() as log:
-        try:
-            code = subprocess.run(
-                [ISOLATED, sys.executable, "-u", __file__, "--worker", module, report.name,
-                 arguments.filter],
-                stdin=subprocess.DEVNULL, stdout=log, stderr=log, timeout=timeout
-            ).returncode
-            problem = f"exited with code {code}" if code else ""
-        except subprocess.TimeoutExpired:
-            problem = f"timed out after {timeout:g} s"
-        counts = report.read()
-        log.seek(0)
-        output = log.read().decode(errors="replace") + problem
-    print(f"-- {module}\n{output}", flush=True)
-    unfinished = (0, 1, 0, f"FAILED {module}\n{output[-600:]}\n", [], 0)
-    return Outcome(module, time.monotonic() - start,
-                   *(json.loads(counts) if counts and not problem else unfinished))
+        "".join([*(f"skipped: {reason}\n" for _, reason in result.skipped), *failures])
+        + f"{Counts(result.passed, len(failures), len(result.skipped))}\n")
 
 
 def main():
     parser = argparse.ArgumentParser(description=__doc__)
     parser.add_argument("filter", nargs="?", default="", help="part of module.Class.test")
-    # Most modules spend much of their time waiting.
-    parser.add_argument("--jobs", type=int, default=min(8, len(os.sched_getaffinity(0)) + 2),
-                        help="modules to run at once (default: %(default)s)")
-    parser.add_argument("--timeout", type=float, default=600,
+    parser.add_argument("--jobs", type=int, default=Schedule.most_at_once,
+                        help="the most modules to run at once (default: %(default)s)")
+    parser.add_argument("--repeat", type=int, metavar="N",
+                        help="run each module N times in a row, while every core is kept busy")
+    parser.add_argument("--timeout", type=float, default=modules.LIMIT_SECONDS,
                         help="seconds allowed per module (default: %(default)s)")
     parser.add_argument("--allow-empty", action="store_true", help="succeed if no test matches")
     parser.add_argument("--modules", nargs="+", metavar="NAME", help="run only these modules")
@@ -173,23 +137,28 @@ def main():
     for name in arguments.modules or []:
         if not (HERE / f"{name}.py").exists():
             parser.error(f"there is no module {name}")
-    parallel, alone = select(arguments.filter, arguments.modules, arguments.list)
+    if arguments.jobs < 1 or arguments.repeat is not None and arguments.repeat < 1:
+        parser.error("--jobs and --repeat are at least 1")
+    chosen = select(arguments.filter, arguments.modules, arguments.list)
     if arguments.list:
-        print(*parallel, *alone, sep="\n")
+        print(*chosen, sep="\n")
         return 0
-    with ThreadPoolExecutor(arguments.jobs) as pool:
-        outcomes = list(pool.map(lambda module: run_isolated(module, arguments), parallel))
-    outcomes += [run_isolated(module, arguments) for module in alone]
-    for outcome in sorted(outcomes, key=lambda outcome: (outcome.failed, outcome.seconds)):
-        print(outcome)
-    reasons = collections.Counter(reason for outcome in outcomes for reason in outcome.reasons)
-    for reason, count in reasons.most_common():
-        print(f"skipped: {reason} ({count})")
-    # Repeated here because a CI log may keep only its end.
-    print("".join(outcome.details for outcome in outcomes), end="")
-    failed = sum(outcome.failed for outcome in outcomes)
-    print(f"{sum(outcome.passed for outcome in outcomes)} passed, {failed} failed, "
-          f"{sum(outcome.skipped for outcome in outcomes)} skipped")
+    jobs = [described(modules.job(name, arguments.filter), arguments.timeout) for name in chosen]
+    schedule = Schedule(packed(table.with_costs(jobs, table.read())) * (arguments.repeat or 1),
+                        running.core_count(), most_at_once=1 if arguments.repeat else arguments.jobs)
+    outcomes = []
+
+    def finished(outcome):
+        outcomes.append(outcome)
+        summary.show(outcome)
+
+    with running.busy_cores() if arguments.repeat else contextlib.nullcontext():
+        is_whole = running.run(schedule, finished)
+    print(summary.summary(outcomes))
+    if not is_whole:
+        print("The run was interrupted.")
+        return 130
+    failed = sum(outcome.counts.failed for outcome in outcomes)
     return 1 if failed or not (outcomes or arguments.allow_empty) else 0
 
 

@@ -34,15 +34,18 @@ let low: Target = .target(name: "Low", dependencies: [%s], path: "Low")
 let high: Target = .target(name: "High", dependencies: [%s], path: "High")
 let package = Package(name: "sample", targets: [low, high])
 """
+# Stands for the scheduler. The log of its first stage is that stage's name.
+ECHOING = 'echoing() { echo "$2" >"$1/0"; echo 1 >"$1/0.seconds"; }'
 
 
 class CheckTests(unittest.TestCase):
     def setUp(self):
         self.root = pathlib.Path(self.enterContext(tempfile.TemporaryDirectory()))
-        shutil.copytree(ROOT / "tools/checks", self.root / "tools/checks")
+        for name in "tools/checks", "tools/testing":
+            shutil.copytree(ROOT / name, self.root / name)
         for name in ("tools/lint", "tools/isolated", "ruff.toml", "mypy.ini", ".swift-format",
                      "Package.swift", "Tests/EndToEnd/run.py", "Tests/EndToEnd/cluster.py",
-                     "Tests/EndToEnd/reports.py", ".gitignore"):
+                     "Tests/EndToEnd/reports.py", "Tests/EndToEnd/polled_reads.py", ".gitignore"):
             self.write(name, (ROOT / name).read_text()).chmod(0o755)
 
     def write(self, name, text):
@@ -125,7 +128,7 @@ class CheckTests(unittest.TestCase):
         self.assertEqual(self.lint(source).code, 1)
 
     def stages(self, script):
-        script = f"source tools/shell/stages; {script}; finish"
+        script = f"source tools/shell/stages; {ECHOING}; {script}; finish"
         return run(["bash", "-euo", "pipefail", "-c", script],
                    check=False, cwd=ROOT)
 
@@ -137,7 +140,7 @@ class CheckTests(unittest.TestCase):
         self.assertRegex(done.out, " s  skipped  two\n")
 
     def test_stages_add_up_their_counts(self):
-        done = self.stages("beside unit echo 1 passed, 0 failed, 2 skipped; beside fails false; "
+        done = self.stages("together echoing '1 passed, 0 failed, 2 skipped'; together true lost; "
                            "stage lies bash -c 'echo 5 passed, 0 failed, 4 skipped; exit 1'")
         self.assertEqual((done.code, done.out.splitlines()[-1]),
                          (1, "6 passed, 2 failed, 6 skipped"), done)
@@ -148,17 +151,21 @@ class CheckTests(unittest.TestCase):
         self.assertNotIn("reached", done.out)
 
     def test_a_resumed_run_repeats_only_the_gates(self):
-        done = self.stages("resumes_after=two; gate build true; beside one false; stage two false; "
-                           "stage three true")
+        done = self.stages("resumes_after=two; gate build true; stage one false; "
+                           "together echoing two three")
         self.assertEqual((done.code, done.out.splitlines()[-1]),
                          (0, "2 passed, 0 failed, 2 skipped"), done)
 
     def test_the_summary_says_why_a_stage_was_skipped(self):
-        done = self.stages("obstacle='it needs root' beside one false; stage two true")
+        done = self.stages("obstacle='it needs root' stage one false; stage two true")
         self.assertRegex(done.out, "skipped  one\n +skipped: it needs root\n.* ok +two\n")
 
     def test_a_stage_in_the_background_can_be_interrupted(self):
-        done = self.stages("beside one grep SigIgn /proc/self/status")
+        script = ("from testing import jobs, running, schedule, summary\n"
+                  "job = jobs.Job('one', ('grep', 'SigIgn', '/proc/self/status'))\n"
+                  "running.run(schedule.Schedule([job], 1), summary.show)")
+        done = run(["bash", "-c", '"$@" & wait', "-", sys.executable, "-c", script],
+                   cwd=ROOT / "tools")
         self.assertEqual(int(done.out.split("SigIgn:")[1].split()[0], 16) & 2, 0)
 
     def test_each_length_has_the_stages_of_the_shorter_one(self):
@@ -200,3 +207,8 @@ class CheckTests(unittest.TestCase):
         done = self.run_modules("--timeout", "1", hangs="signal.pause()")
         self.assertEqual(done.code, 1)
         self.assertIn("timed out after 1 s", done.out)
+
+    def test_runner_repeats_a_module_and_counts_every_run(self):
+        done = self.run_modules("--repeat", "3", once=f"os.mkdir('{self.root}/made')")
+        self.assertEqual((done.code, done.out.splitlines()[-1]),
+                         (1, "1 passed, 2 failed, 0 skipped"), done)

@@ -17,7 +17,7 @@ from images import require_containerd
 # Lines that this test does not run: why, and what stands where that shows it.
 NOT_RUN = {
     "tools/test # lint, unit tests and everything on this page":
-        ("runs this test", "tools/testing/plan", "readme_modules=(test_readme "),
+        ("runs this test", "tools/testing/modules.py", 'README = ["test_readme", '),
     "apt-get install -y etcd-client # etcdctl, if not installed":
         ("changes the machine; tools/test does it", "tools/clients", " etcd-client "),
     "tools/build --product raft-fuzz":

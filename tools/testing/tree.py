@@ -1,4 +1,4 @@
-"""The contents of the working tree, and the record of the last one that passed tools/check."""
+"""The working tree's contents and changes, and the last tree that passed tools/check."""
 
 import hashlib
 import json
@@ -7,6 +7,7 @@ from pathlib import Path
 
 from checks.files import project_files
 
+RECENT_COMMITS = 50
 RECORD = Path(".build/check.json")
 # Each file's digest. Times and commits do not count, so a commit leaves a tree passed.
 Tree = dict[str, str]
@@ -46,3 +47,28 @@ def changed_since(revision: str) -> list[Path] | None:
             return None
         names |= set(done.stdout.split("\0"))
     return sorted(map(Path, names - {""}))
+
+
+def git(*words: str) -> str:
+    """What git prints; nothing in an unpacked archive, or before the first commit."""
+    if not Path(".git").exists():
+        return ""
+    done = subprocess.run(["git", *words], capture_output=True, text=True, errors="replace")
+    return done.stdout if done.returncode == 0 else ""
+
+
+def recent_changes() -> list[list[str]]:
+    """The paths that are not committed, and then those of each recent commit, newest first."""
+    # A commit without a parent, such as the oldest of a shallow clone, would name every file.
+    log = git("log", f"-{RECENT_COMMITS}", "--no-merges", "--min-parents=1", "--no-renames",
+              "--name-only", "--format=%x00")
+    return [[str(path) for path in changed_since("HEAD") or []],
+            *(commit.strip().splitlines() for commit in log.split("\0")[1:])]
+
+
+def turn() -> int:
+    """A number that follows from the commit: its place in the history, or in a shallow clone,
+    which does not know that, its hash."""
+    if git("rev-parse", "--is-shallow-repository").strip() == "true":
+        return int(git("rev-parse", "HEAD")[:8], 16)
+    return int(git("rev-list", "--count", "HEAD") or 0)

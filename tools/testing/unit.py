@@ -10,30 +10,17 @@ import subprocess
 import sys
 import time
 from concurrent.futures import ThreadPoolExecutor
-from dataclasses import dataclass
 from pathlib import Path
 
 from checks.graph import read_graph
 
 from testing.bundle import PRODUCT, Profile, build_some
+from testing.jobs import Counts
+from testing.running import busy_cores
 from testing.selection import all_tests, matching_tests
 
 # Beyond this many, one run of SwiftPM for all targets takes less than one for each.
 SEPARATE_BUILDS_MAX = 8
-
-
-@dataclass
-class Counts:
-    passed: int = 0
-    failed: int = 0
-    skipped: int = 0
-
-    def __add__(self, other: "Counts") -> "Counts":
-        return Counts(self.passed + other.passed, self.failed + other.failed,
-                      self.skipped + other.skipped)
-
-    def __str__(self) -> str:
-        return f"{self.passed} passed, {self.failed} failed, {self.skipped} skipped"
 
 
 def count(output: str, code: int) -> Counts:
@@ -84,19 +71,27 @@ def run(program: Path, targets: list[str], pattern: str = "") -> Counts:
         return sum(pool.map(lambda name: run_target(command, name, pattern), targets), Counts())
 
 
-def build_and_run(profile: Profile, pattern: str) -> Counts:
+def run_repeatedly(program: Path, targets: list[str], pattern: str, times: int | None) -> Counts:
+    """Runs the tests that many times beside load, or without a number, once as usual."""
+    if times is None:
+        return run(program, targets, pattern)
+    with busy_cores():
+        return sum((run(program, targets, pattern) for _ in range(times)), Counts())
+
+
+def build_and_run(profile: Profile, pattern: str, times: int | None) -> Counts:
     targets = matching_tests(read_graph(), pattern)
     if not targets:
         return Counts()
     if len(targets) > SEPARATE_BUILDS_MAX:
         profile.build("--product", PRODUCT)
         profile.build("--product", "martlet-shim")
-        return run(profile.whole_bundle, targets, pattern)
+        return run_repeatedly(profile.whole_bundle, targets, pattern, times)
     # Tests look for martlet-shim beside their program.
     program = profile.whole_bundle.with_name(f"selection-{os.getpid()}.xctest")
     try:
         build_some(profile, targets, program)
-        return run(program, targets, pattern)
+        return run_repeatedly(program, targets, pattern, times)
     finally:
         program.unlink(missing_ok=True)
 
@@ -107,13 +102,14 @@ def main() -> int:
     source.add_argument("--built", type=Path, help="run all tests of the build in this folder")
     source.add_argument("--filter", help="build and run the tests whose names match")
     parser.add_argument("--optimized", action="store_true", help="the profile to build")
+    parser.add_argument("--repeat", type=int, help="with --filter: so many times, beside load")
     options = parser.parse_args()
     try:
         if options.built:
             counts = run(options.built / f"{PRODUCT}.xctest", all_tests(read_graph()))
         else:
             re.compile(options.filter)
-            counts = build_and_run(Profile(options.optimized), options.filter)
+            counts = build_and_run(Profile(options.optimized), options.filter, options.repeat)
     except re.error as error:
         parser.error(f"the filter is no regular expression: {error}")
     except subprocess.CalledProcessError:

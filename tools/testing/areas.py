@@ -1,0 +1,79 @@
+"""The areas of the product. The table says which jobs cover each of them."""
+
+from dataclasses import dataclass
+
+
+@dataclass(frozen=True)
+class Area:
+    # The end-to-end module that runs within every budget.
+    story: str
+    # How the paths of its files begin, below Sources.
+    sources: str
+
+    @property
+    def prefixes(self) -> list[str]:
+        return [f"Sources/{start}" for start in self.sources.split()]
+
+
+AREAS: dict[str, Area] = {
+    "store": Area(
+        "test_etcdctl",
+        "Storage/ Libraries/MartletStore/ Programs/Inspection/ Programs/Housekeeping/ "
+        "Programs/CLI/Store/ Support/Basics/ Support/Disks/ Support/CLMDB/ Support/CMartlet/ "
+        "Support/CZlib/ Support/CZstd/ Support/CJemalloc/"),
+    "etcd": Area(
+        "test_etcd_tls",
+        "Etcd/ Programs/EtcdMember/ Storage/RemoteStore/ Support/HTTP/ Support/CNGHTTP2/ "
+        "Support/CCrypt/ Support/CTrust/"),
+    "api": Area(
+        "test_kubectl",
+        "Plugins/APIServer/ Kubernetes/Model/ Kubernetes/Writes/Admission/ "
+        "Kubernetes/Writes/CustomResources/ Kubernetes/Writes/DynamicAdmission/ "
+        "Kubernetes/Writes/FieldManagement/ Kubernetes/Writes/Pipeline/ "
+        "Kubernetes/PluginKit/ObjectCache/ Programs/Server/ControlPlane/ Support/HTTP/ "
+        "Support/Documents/ Support/Streams/ Support/RE2/ Support/CRE2/ Support/CYAML/"),
+    "access": Area(
+        "test_access", "Kubernetes/Access/ Support/PKI/ Support/WebTokens/ Support/CTrust/"),
+    "controllers": Area(
+        "test_workloads",
+        "Plugins/Controllers/ Plugins/Scheduler/ Kubernetes/PluginKit/ Libraries/MartletPlugin/ "
+        "Programs/Server/Plugins/ Support/TimeZones/ Support/CCrashGuard/"),
+    "agent": Area(
+        "test_node_agent",
+        "Plugins/NodeAgent/ Programs/martlet-shim/ Programs/Server/AgentProcess Support/CNode/ "
+        "Kubernetes/PluginKit/HostState/ Kubernetes/Access/NodeGate/ Kubernetes/Access/GateCalls/"),
+    "network": Area(
+        "test_services",
+        "Plugins/ServiceProxy/ Plugins/ClusterDNS/ Plugins/Addresses/ Programs/Server/Network/ "
+        "Kubernetes/PluginKit/AddressRecords/ Kubernetes/PluginKit/NetworkBudget/ Support/CLDNS/"),
+    "ingress": Area("test_ingress", "Plugins/Ingress/ Kubernetes/Model/GatewayKinds/"),
+    "history": Area(
+        "test_rewind",
+        "Kubernetes/Writes/History/ Kubernetes/Writes/Journal/ Kubernetes/Writes/Rewinding/ "
+        "Programs/CLI/Kubernetes/"),
+    "diagnosis": Area(
+        "test_why",
+        "Kubernetes/Diagnosis/ Kubernetes/Writes/History/Why/ Sandbox/ Libraries/MartletTesting/ "
+        "Programs/Health/"),
+    "backups": Area(
+        "test_backup",
+        "Programs/Recovery/ Storage/Backup/ Plugins/NodeAgent/Volumes/ Support/CSodium/ "
+        "Kubernetes/Model/Migration/ Kubernetes/Writes/Rewinding/Parts/ "
+        "Programs/CLI/Commands/Backup Programs/CLI/Commands/Volume"),
+    "hosts": Area(
+        "test_join",
+        "Programs/Joining/ Programs/Server/ Programs/Supervisor/ Programs/Configuring/ "
+        "Programs/Health/ Programs/Maintenance/ Kubernetes/ClusterSettings/ Support/Host/"),
+    "commands": Area(
+        "test_named_clusters",
+        "Programs/CLI/ Programs/martlet/ Programs/Settings/ Programs/Isolation/ "
+        "Programs/ManifestFolder/ Programs/Supervisor/ Programs/Server/Local "
+        "Support/CBlockingCalls/"),
+    "dashboard": Area("test_dashboard", "Plugins/Dashboard/"),
+}
+
+
+def prefixes(covers: tuple[str, ...]) -> tuple[str, ...]:
+    """How the paths begin that a row of the table covers."""
+    return tuple(start for word in covers
+                 for start in (AREAS[word].prefixes if word in AREAS else [word]))

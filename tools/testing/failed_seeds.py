@@ -1,0 +1,37 @@
+"""Every seed that has failed, for a fault of Martlet or of a checker. CI plays them all."""
+
+import shlex
+from dataclasses import replace
+
+from testing.campaigns import Campaign, Host, Needs
+from testing.jobs import Job
+
+STAGE = "seeds that once failed"
+
+RAFT_FUZZ = """
+    27 97 103 140 244 365 462 909 1320 1361 1472 1648 1669 2097 2719 3277 4156 4221 5531 5829 6054
+    6467 8565 8748 10162 10312 10768 22030 549702521 1000383493 1847101275 7889503965"""
+CLUSTER_FUZZ = "57 1076 25650811 25651518 25652328 45764343 45764377 2912290235"
+CONTROLLER_COMPARE = "58"
+NODE_COMPARE = "48 11512 38954 38995"
+DRILL = "1 2 16 18 29"
+
+
+def one_by_one(simulator: str, seeds: str) -> str:
+    """The simulators take one `--seed` at a time."""
+    script = 'for seed; do "$0" --seed "$seed" || exit; done'
+    return f"sh -c {shlex.quote(script)} {{bin}}/{simulator} {seeds}"
+
+
+REPLAYS: list[tuple[str, str, Needs]] = [
+    ("raft-fuzz", one_by_one("raft-fuzz", RAFT_FUZZ), "programs"),
+    ("cluster-fuzz", one_by_one("cluster-fuzz", CLUSTER_FUZZ), "programs"),
+    ("controller-compare", f"tools/controller-compare --seed {CONTROLLER_COMPARE}", "clients"),
+    ("node-compare", f"tools/node-compare --seed {NODE_COMPARE}", "root"),
+    *((f"drill {seed}", f"tools/drill --jobs 4 --seed {seed}", "root") for seed in DRILL.split()),
+]
+
+
+def jobs(host: Host) -> list[Job]:
+    return [replace(Campaign(f"replay of {name}", command, {"all": ""}, needs).job("all", host),
+                    stage=STAGE) for name, command, needs in REPLAYS]

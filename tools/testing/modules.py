@@ -1,0 +1,38 @@
+"""The end-to-end modules as jobs, from what can be known without importing them."""
+
+import re
+import sys
+from pathlib import Path
+
+from testing.areas import AREAS
+from testing.jobs import Job
+
+ROOT = Path(__file__).resolve().parents[2]
+FOLDER = ROOT / "Tests/EndToEnd"
+STAGE = "end-to-end tests"
+LIMIT_SECONDS = 600
+
+# These test what the README shows.
+README = ["test_readme", "test_application", "test_checked_build", "test_dashboard",
+          "test_named_clusters", "test_packages", "test_plan", "test_tarball"]
+RELEASES = ["test_releases", "test_promises", "test_dump_sources"]
+ALWAYS = {*README, *RELEASES, *(area.story for area in AREAS.values())}
+
+
+def names() -> list[str]:
+    return sorted(path.stem for path in FOLDER.glob("test_*.py"))
+
+
+def job(name: str, part: str = "") -> Job:
+    """Runs the module's tests whose names contain `part`, in namespaces of its own."""
+    source = (FOLDER / f"{name}.py").read_text()
+    return Job(name, (str(ROOT / "tools/isolated"), sys.executable, str(FOLDER / "run.py"), part,
+                      "--worker", name), STAGE, limit=LIMIT_SECONDS, writes_report=True,
+               runs_alone=bool(re.search(r"(?m)^RUN_ALONE\b.*= True", source)))
+
+
+def files(name: str) -> tuple[str, ...]:
+    """The module's own file, and the helpers that it imports."""
+    imported = re.findall(r"(?m)^(?:from|import) (\w+)", (FOLDER / f"{name}.py").read_text())
+    return tuple(f"Tests/EndToEnd/{one}.py" for one in (name, *imported)
+                 if (FOLDER / f"{one}.py").exists())
