@@ -155,8 +155,12 @@ class LivedIn:
         def martlet(line: str, check: bool = False) -> object:
             return self.server.run("martlet", *line.split(), check=check)
 
-        self.site.until("no backup is written", lambda: require(
-            repository.at_rest(martlet) and repository.listed(martlet)), every=3)
+        try:
+            # A backup runs restic many times, and each run derives the key anew.
+            self.site.until("no backup is written", lambda: require(
+                repository.at_rest(martlet) and repository.listed(martlet)), every=3, times=3)
+        except Finding as error:
+            raise Finding(f"{error}: {repository.health(martlet)['detail']}") from None
 
     def upgrade(self, setting: str) -> None:
         """The editor changes one of the chart's values, given as NAME=VALUE."""
