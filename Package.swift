@@ -193,8 +193,8 @@ let modules: [Target] = [
     module("Kubernetes/Model/Migration", "CSodium Kinds Crypto CryptoExtras"),
     // Field ownership for server-side apply.
     module("Kubernetes/Writes/FieldManagement", "Objects"),
-    // Who made each commit, and when.
-    module("Kubernetes/Writes/Journal", "Documents Store"),
+    // Who made each commit, when, and whether it was intent or state.
+    module("Kubernetes/Writes/Journal", "Kinds"),
     // Who is asking.
     module("Kubernetes/Access/Identity", "Objects"),
     // One indexed cache per process.
@@ -220,7 +220,7 @@ let modules: [Target] = [
     // Finds what is broken, as a pure function.
     module("Kubernetes/Diagnosis", "AddressRecords ClusterView GatewayKinds PKI"),
     // Decides the writes of an undo, as a pure function.
-    module("Kubernetes/Writes/Rewinding", "FieldManagement Kinds"),
+    module("Kubernetes/Writes/Rewinding", "FieldManagement Journal"),
     // The reads and routes of the history API.
     module("Kubernetes/Writes/History", "CustomResources Diagnosis Rewinding"),
     // The format of kubeconfig files.

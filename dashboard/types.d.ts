@@ -79,6 +79,8 @@ interface Action {
   user: string;
   manager: string;
   command: string;
+  /** Whether a program in a pod made it, so that a rewind leaves it. */
+  program?: boolean;
   count: number;
   objects: (Omit<Change, 'fields'> & { paths: string[]; helmRecord?: boolean })[];
 }

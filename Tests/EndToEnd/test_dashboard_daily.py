@@ -362,7 +362,8 @@ class Daily(DashboardTools, unittest.TestCase):
         self.see("2 objects to put back", "dialog")
         self.look("rewind")
         self.page.get_by_label("Remove newer objects").check()
-        self.see("3 objects to put back", "dialog")
+        self.see("1 object will be deleted: configmap/newer", "dialog")
+        self.see("1 object to delete and 2 objects to put back", "dialog")
         self.confirm("Rewind")
         self.assertEqual(self.kubectl("-n many get cm -o name").split(), [
             "configmap/kube-root-ca.crt", *(f"configmap/needle-{n}" for n in range(3))])

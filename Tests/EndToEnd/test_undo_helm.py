@@ -12,6 +12,7 @@ import unittest
 from cluster import Cluster, run, wait_for
 from test_history import manifest
 from test_rewind import HELM, RewindTools
+from test_undo_state import Program
 
 SEEDS = int(os.environ.get("MARTLET_TEST_HELM_SEEDS",
                            40 if os.environ.get("MARTLET_TEST_LONG") else 4))
@@ -35,7 +36,8 @@ def extras(mode):
     ]
 
 
-def revision(chance, mode):
+def revision(chance, mode, yields=False):
+    """With `yields`, it leaves the replicas to an autoscaler and the memory to an operator."""
     def some(**fields):
         return {key: value for key, value in fields.items() if chance.random() < 0.5}
 
@@ -43,13 +45,16 @@ def revision(chance, mode):
     variables = {"MODE": mode, **some(A=mode, B="b")}
     main = {"name": "main", "image": mode, **some(args=[mode]),
             "env": [{"name": name, "value": value} for name, value in variables.items()]}
+    # To drop a count of 1 changes only who owns it.
+    count = {} if yields else {"replicas": chance.randrange(2)}
+    main["resources"] = {"requests": {"cpu": "1m", **({} if yields else {"memory": "1Mi"})}}
     return [
         manifest("ConfigMap", "settings", data={"mode": mode, **some(a=mode, b="b")}),
         # To spell out a default changes only who owns it.
         manifest("Service", "web", spec={
             "clusterIP": "None", **some(sessionAffinity="None", type="ClusterIP")}),
         manifest("Deployment", "web", None, "apps/v1", spec={
-            "replicas": chance.randrange(2), "selector": {"matchLabels": labels},
+            **count, "selector": {"matchLabels": labels},
             "template": {"metadata": {"labels": labels}, "spec": {"containers": [main]}}}),
         *(text for text in extras(mode) if chance.random() < 0.5),
     ]
@@ -63,6 +68,7 @@ class Releases(RewindTools, unittest.TestCase):
         cls.cluster = Cluster(replicas=1, nodes=0)
         cls.addClassCleanup(cls.cluster.close)
         cls.cluster.up()
+        cls.program = Program(cls.cluster)
 
     def helm(self, namespace, line):
         env = {**os.environ, "HOME": self.cluster.scratch,
@@ -102,8 +108,15 @@ class Releases(RewindTools, unittest.TestCase):
         for number in range(good):
             self.deploy(namespace, revision(chance, f"good{number}"), flags)
         self.kubectl(f"-n {namespace} label cm/settings team=a")
-        changes = [self.deploy(namespace, revision(chance, f"bad{number}"), flags)
+        yields = server_side and seed % 4 != 3
+        changes = [self.deploy(namespace, revision(chance, f"bad{number}", yields), flags)
                    for number in range(chance.randint(1, 2))]
+        if yields:
+            self.program.write("PATCH", namespace, "deployments/web/scale",
+                               {"spec": {"replicas": 3}}, agent="autoscaler")
+            main = {"name": "main", "image": "pinned", "resources": {"requests": {"memory": "2Mi"}}}
+            self.program.write("PATCH", namespace, "deployments/web",
+                               {"spec": {"template": {"spec": {"containers": [main]}}}})
         # Unlike a rollback, --change keeps the repairs of fields that the upgrade left alone.
         repairs = ["set image deploy/web main=fix", 'patch cm/settings -p {"data":{"mode":"fix"}}',
                    "scale deploy/web --replicas=2" if by_time else "set env deploy/web MODE=fix"]

@@ -89,11 +89,29 @@ class Why(unittest.TestCase):
 
     def test_an_undo_that_would_not_help_is_not_offered(self):
         self.start("edited", "create ingress site --rule=edited.test/*=gone:80")
-        self.assertIn("undo", self.findings()[0]["cause"])
+        self.assertIn("would only remove what that installed", self.findings()[0]["cause"]["note"])
         self.kubectl("label ingress site team=a")
         cause = self.findings()[0]["cause"]
         self.assertEqual((cause["command"], cause.get("undo")), ("kubectl create ingress", None))
         self.assertIn("is left out", cause["note"])
+
+    def test_an_undo_is_offered_only_if_it_worked_before_and_the_caller_may(self):
+        def point(service):
+            self.kubectl("patch ingress site --type=json -p " + json.dumps([{
+                "op": "replace", "path": "/spec/rules/0/http/paths/0/backend/service/name",
+                "value": service}], separators=(",", ":")))
+
+        self.start("twice", "create deploy web --image=web", "expose deploy/web --port=80",
+                   "create rolebinding view --clusterrole=view --user=ada",
+                   "create ingress site --rule=twice.test/*=web:80", "rollout status deploy/web")
+        point("wbe")
+        self.assertIn("undo", self.findings()[0]["cause"])
+        viewers = self.findings("--as ada")[0]["cause"]
+        point("bew")
+        for cause, note in ((viewers, "permission to update ingresses"),
+                            (self.findings()[0]["cause"], "did not work before")):
+            self.assertNotIn("undo", cause)
+            self.assertIn(note, cause["note"])
 
     def test_a_deletion_and_a_creation_are_undone_together(self):
         self.start("again", "create secret generic key --from-literal=a=b",

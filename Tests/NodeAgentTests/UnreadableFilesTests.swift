@@ -77,7 +77,7 @@ final class UnreadableFilesTests {
         try Files.makeDirectories(root + "/trash/1/v")
         try spoil("trash/2")
         #expect(throws: FileError.self) { try trash.restore(root + "/v") }
-        #expect(throws: FileError.self) { try trash.purge(through: .max) }
+        #expect(throws: FileError.self) { try trash.purge { _ in true } }
         Files.remove(root + "/trash/2")
         #expect(try trash.restore(root + "/v"))
     }

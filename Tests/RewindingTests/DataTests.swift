@@ -51,6 +51,7 @@ struct DataTests {
             [Subject(action: set, nil, now: nil), dependent(claim)], then: [set, claim, volume],
             now: [])
         #expect(outcome.summary == ["create db"] && outcome.text.contains("deleted separately"))
+        #expect(outcome.losses.map(\.name) == [ObjectName(claim)])
     }
 
     @Test func undoingAScaleDownBringsTheClaimsBack() throws {

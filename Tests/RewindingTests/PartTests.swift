@@ -72,6 +72,23 @@ import Testing
         #expect(new.annotation("martlet.io/after-pods") == user.uid)
     }
 
+    @Test(arguments: [false, true])
+    func `A lock goes back only with its holder's data`(hasData: Bool) throws {
+        let (claim, volume) = try storage("data")
+        let locks = try ["db-0", "db-1"].map { holder in
+            try make(.configMap, "lock").edited {
+                $0.setAnnotation("leader", holder)
+                $0.metadata["managedFields"] = [["manager": "Patroni", "operation": "Update"]]
+            }
+        }
+        let common = [claim, volume, try pod("db-0", using: ["data"])]
+        let outcome = try restore(
+            PartRestore(shop, as: shop), saved: common + [locks[0]], now: common + [locks[1]],
+            hasData: hasData)
+        let result = outcome.write(to: ObjectName(locks[0]))?.object ?? locks[1]
+        #expect(result.annotation("leader") == (hasData ? "db-0" : "db-1"))
+    }
+
     @Test func `Data that has no trash is not replaced`() throws {
         let (claim, volume) = try storage("data")
         let foreign = volume.edited { $0.setAnnotation("pv.kubernetes.io/provisioned-by", "csi") }

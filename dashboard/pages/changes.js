@@ -53,7 +53,7 @@ function actionCard({ namespace, revision: past }, action, values) {
       h(
         'span',
         'muted grow byline',
-        `${action.user} · ${dateTime(action.time)} · change ${action.revision}`,
+        `${action.user}${action.program ? ' (program)' : ''} · ${dateTime(action.time)} · change ${action.revision}`,
       ),
       !past && [
         rewindButton('Rewind to before', home, action.before, 'small'),

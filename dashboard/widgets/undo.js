@@ -35,17 +35,27 @@ const dataKinds = [
 const withoutFlags = text =>
   text
     .replace(/ --prune\b/g, ' Prune')
+    .replace(' --include-programs', ' "Include programs"')
     .replace(' --exclude', ' "Leave out"')
     .replace('use --change or -A', 'undo the change, or rewind the whole cluster');
+
+/** @param {Change[]} changes */
+const deletions = changes => changes.filter(one => one.operation === 'deleted').length;
 
 /** @param {Json} answer @param {string} verb */
 function previewOf(answer, verb) {
   const { time, revision } = answer.to ?? {};
   const point = revision && `${time ? dateTime(time) : ''} (revision ${revision})`;
   const count = answer.items.length;
-  const task = point ? `put back as of ${point}` : verb.toLowerCase();
+  const deleted = deletions(answer.items);
+  const tasks = [
+    deleted > 0 && `${counted(deleted, 'object')} to delete`,
+    count > deleted &&
+      `${counted(count - deleted, 'object')} to ${point ? 'put back' : verb.toLowerCase()}`,
+  ];
+  const heading = tasks.filter(Boolean).join(' and ') + (point ? ` as of ${point}` : '');
   return [
-    count > 0 && h('p', 'muted', `${counted(count, 'object')} to ${task}`),
+    count > 0 && h('p', 'muted', heading),
     changeList({ items: answer.items, notes: answer.notes.map(withoutFlags) }),
     !count &&
       (answer.leftOut
@@ -102,13 +112,16 @@ async function restart(pods) {
 
 /**
  * @typedef {{call: 'undo' | 'rewind', query: Query, time?: HTMLInputElement, pruning?: string,
- *   excludes?: boolean, done: () => void}} Task `time` is where the user chooses the point to go
- *   back to, and `pruning` says what that option does, if it is offered.
+ *   spares?: boolean, done: () => void}} Task `time` is where the user chooses the point to go
+ *   back to, and `pruning` says what that option does, if it is offered. `spares` is set if the
+ *   undo leaves what programs wrote.
  * @param {{title: string, verb: string, danger?: boolean}} question @param {Task} task
  */
 function dialog(question, task) {
   const { time } = task;
   const [result, findings] = [h('div', 'stack'), h('div', 'stack findings')];
+  const consequences = h('div', { class: 'stack consequences', hidden: true });
+  let includePrograms = false;
   const exclude = h('input', { placeholder: 'Such as secret/key, jobs' });
   /** @type {Query | undefined} What makes the call do the same as the preview. */
   let pinned;
@@ -119,7 +132,13 @@ function dialog(question, task) {
   const request = (extra, signal) =>
     call(`/martlet/v1/${task.call}`, {
       method: 'POST',
-      query: { ...task.query, prune, exclude: exclude.value.replace(/\s/g, ''), ...extra },
+      query: {
+        ...task.query,
+        prune,
+        includePrograms,
+        exclude: exclude.value.replace(/\s/g, ''),
+        ...extra,
+      },
       signal,
     });
   function forget() {
@@ -128,6 +147,7 @@ function dialog(question, task) {
     [pinned, restarts, reading, submit.disabled] = [undefined, [], new AbortController(), true];
     fill(result, loading());
     fill(findings);
+    consequences.hidden = true;
     return reading.signal;
   }
   async function show() {
@@ -137,6 +157,8 @@ function dialog(question, task) {
       const preview = await request({ to: time?.value.trim(), dryRun: true }, signal);
       if (signal.aborted) return;
       fill(result, previewOf(preview, question.verb));
+      fill(consequences, noteList(items(preview.consequences)));
+      consequences.hidden = !consequences.firstChild;
       if (!preview.items.length) return;
       // A trial run can take long, and whoever is in a hurry need not wait for it.
       [pinned, submit.disabled] = [{ to: time && preview.to.revision, plan: preview.plan }, false];
@@ -163,13 +185,17 @@ function dialog(question, task) {
   const options = h(
     'div',
     'stack',
-    task.excludes &&
-      h(
-        'div',
-        'fields bare',
-        time && field('Back to', time, 'A duration such as 10m, a revision, or an RFC 3339 time.'),
-        field('Leave out', exclude),
-      ),
+    h(
+      'div',
+      'fields bare',
+      time && field('Back to', time, 'A duration such as 10m, a revision, or an RFC 3339 time.'),
+      field('Leave out', exclude),
+    ),
+    task.spares &&
+      checkbox('Include programs: also take back what programs in pods wrote', false, isChecked => {
+        includePrograms = isChecked;
+        show();
+      }),
     task.pruning &&
       checkbox(`Prune: ${task.pruning}`, false, isChecked => {
         prune = isChecked;
@@ -177,11 +203,12 @@ function dialog(question, task) {
       }),
   );
   const body = time
-    ? [options, findings, result]
+    ? [options, consequences, findings, result]
     : [
+        consequences,
         findings,
         result,
-        task.pruning && h('details', 'options', h('summary', '', 'Options'), options),
+        h('details', 'options', h('summary', '', 'Options'), options),
       ];
   const { submit, closed } = ask({ ...question, body, wide: true }, async () => {
     if (!pinned) throw new Error('Wait for the preview.');
@@ -189,7 +216,11 @@ function dialog(question, task) {
     reading.abort();
     const restarted = await restart(restarts);
     task.done();
-    const outcome = `Put back ${counted(done.items.length, 'object')}`;
+    const deleted = deletions(done.items);
+    const others = done.items.length - deleted;
+    const outcome = others
+      ? `Put back ${counted(others, 'object')}${deleted ? ` and deleted ${deleted}` : ''}`
+      : `Deleted ${counted(deleted, 'object')}`;
     return restarted ? `${outcome}, and restarted ${counted(restarted, 'pod')}` : outcome;
   });
   closed.addEventListener('abort', forget);
@@ -213,7 +244,7 @@ export function undoObject(verb, { resource, namespace, name }, target, done = (
       call: 'undo',
       query: { resource, namespace, name, ...target },
       pruning: dataKinds.includes(resource) ? 'remove what is newer, with its data' : undefined,
-      excludes: resource === 'namespaces',
+      spares: resource === 'namespaces',
       done,
     },
   );
@@ -227,7 +258,7 @@ export function undoChange({ revision, command, user }) {
       call: 'rewind',
       query: { change: revision },
       pruning: 'also remove new namespaces, definitions and claims, with their data',
-      excludes: true,
+      spares: true,
       done: returnToPresent,
     },
   );
@@ -247,7 +278,7 @@ export function rewindButton(text, namespace, to = '10m', style = '') {
         query: { namespace, allNamespaces: !namespace },
         time: h('input', { value: to, required: true }),
         pruning: 'remove newer objects, with their data',
-        excludes: true,
+        spares: true,
         done: returnToPresent,
       },
     );

@@ -19,8 +19,13 @@ struct RecordedAction {
 /// Users who rewind and undo, through the history API. They do so in the middle of faults, and
 /// then keep still until the result can be judged.
 extension ClusterSimulation {
-    private struct Permissive: Authorizer {
-        func allows(_ user: UserInfo, _ request: AccessRequest) -> Bool { true }
+    /// An editor has no right to volumes or to any status.
+    private struct Rights: Authorizer {
+        let isEditor: Bool
+
+        func allows(_ user: UserInfo, _ request: AccessRequest) -> Bool {
+            !isEditor || !request.namespace.isEmpty && request.subresource != "status"
+        }
     }
 
     func beginSession(_ command: String) {
@@ -36,11 +41,12 @@ extension ClusterSimulation {
         if !deed.written.isEmpty { deeds.append(deed) }
     }
 
-    func call(_ name: String, _ query: [String: String], body: JSON? = nil) async throws(APIError)
+    func call(_ name: String, _ query: [String: String], body: JSON? = nil, asEditor: Bool = false)
+        async throws(APIError)
         -> JSON
     {
         var request = HistoryRequest(
-            pipeline: sandbox.pipeline, authorizer: Permissive(), user: user.user
+            pipeline: sandbox.pipeline, authorizer: Rights(isEditor: asEditor), user: user.user
         ) { query[$0] }
         request.planner = Self.planner(at: sandbox.clock.wall)
         note("user: \(name) \(query.map { "\($0.key)=\($0.value)" }.sorted())")
@@ -218,6 +224,7 @@ extension ClusterSimulation {
     private func check(refusal error: APIError, hasWritten: Bool) {
         let reasons: [String] = [
             "quota", "is still being deleted", "did not exist at", "--prune replaces it",
+            "it was deleted separately", "has been removed",
         ]
         guard error.code < 500 else { return }
         if hasWritten || !reasons.contains(where: { error.message.contains($0) }) {

@@ -94,6 +94,9 @@ public final class ClusterSimulation {
             var random = SeededRandom(seed: options.seed)
             if violation == nil { await act(.plan, &random) }
         }
+        if !usesHistory, !options.without.contains(Action.undo.rawValue), violation == nil {
+            await ModelOperator(self).run()
+        }
         outcome.counts["seconds"] = timeline.milliseconds / 1_000
         timeline.clear()
         return violation

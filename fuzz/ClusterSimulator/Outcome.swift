@@ -48,7 +48,7 @@ public struct Outcome: Sendable, Equatable {
     }
 
     /// The results of history commands that were checked.
-    static let judgements: [String] = ["rewound", "undone", "redone", "compared"]
+    static let judgements: [String] = ["rewound", "undone", "redone", "compared", "operated"]
 
     /// The faults that have not reached one of their components, and the actions never taken.
     public var missing: [String] {

@@ -26,12 +26,18 @@ package struct AgentSettings: Sendable {
     package var initialTrashSeconds: UInt64 { own.isEmpty ? .max : own.trashSeconds }
 
     /// Follows the store until the task is cancelled.
-    package func follow(_ store: any Store, log: Logger, setTrashSeconds: (UInt64) -> Void) async {
+    package func follow(
+        _ store: any Store, log: Logger,
+        setTrash: (_ seconds: UInt64, _ followsHistory: Bool) -> Void
+    ) async {
         await store.follow(StoredSettings.hostsKey) { records in
             guard let record = records.first else { return }
             do {
                 let stored = try SettingsStore.decode(record)
-                if own.isEmpty { setTrashSeconds(try values(in: stored).trashSeconds) }
+                if own.isEmpty {
+                    let values: SettingValues = try values(in: stored)
+                    setTrash(values.trashSeconds, values.text(.volumeTrashRetention).isEmpty)
+                }
                 await keepCopy(of: stored.values, log: log)
             } catch {
                 log.warning("settings: \(error)")

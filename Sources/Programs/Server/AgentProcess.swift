@@ -110,7 +110,7 @@ package struct AgentProcess {
             tasks.addTask { await agent.run() }
             tasks.addTask { await probes.run(health, agent.setCondition) }
             tasks.addTask {
-                await shared.follow(store, log: log) { agent.setVolumeTrash(seconds: $0) }
+                await shared.follow(store, log: log, setTrash: agent.setVolumeTrash)
             }
             tasks.addTask { await membership?.run { await channel.currentConnection() != nil } }
             tasks.addTask {

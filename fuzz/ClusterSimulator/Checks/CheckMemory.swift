@@ -1,4 +1,5 @@
 import Basics
+import Documents
 import ObjectCache
 
 /// What the checks remember of the past.
@@ -11,6 +12,8 @@ struct CheckMemory {
     }
 
     var jobs: [String: Job] = [:]
+    /// By the title and the final status.
+    var finishedJobs: [[JSON]: Job] = [:]
     /// Healthy pods that a budget has lost, other than by eviction, and that its status may still
     /// count. By the budget's uid.
     var losses: [String: Int] = [:]

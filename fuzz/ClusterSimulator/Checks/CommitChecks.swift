@@ -138,6 +138,18 @@ extension ClusterSimulation {
         if old?.status["startTime"] == nil, job.status["startTime"] != nil {
             memory.jobs[job.uid, default: .init()].start = (timeline.now, terms)
         }
+        // A Job may be created as finished only with the very status of one that had its name.
+        let ending: [JSON] = [.string(job.title), job.status]
+        if job.condition("Complete") != nil || job.condition("Failed") != nil {
+            if old == nil {
+                guard var earlier: CheckMemory.Job = memory.finishedJobs[ending] else {
+                    return fail("job", "\(job.title) was created with a status that it never had")
+                }
+                earlier.start = nil
+                memory.jobs[job.uid] = earlier
+            }
+            memory.finishedJobs[ending] = memory.jobs[job.uid] ?? .init()
+        }
         let known: CheckMemory.Job = memory.jobs[job.uid] ?? .init()
         let isIndexed: Bool = job.spec["completionMode"] == "Indexed"
         let real: Int = isIndexed ? known.succeededIndexes.count : known.succeededPods.count

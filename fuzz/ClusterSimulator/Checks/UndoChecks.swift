@@ -26,7 +26,7 @@ struct Undoing {
     /// Whether the answer admits that the object will not be as it was.
     func excuses(_ object: Object) -> Bool {
         remainders.contains { $0.hasPrefix(object.noted + " ") }
-            || says("comes back unbound", about: object)
+            || object.phase != "Bound" && says("comes back unbound", about: object)
     }
 
     /// Whether it does so for an owner, or says that this is replaced without what it owns.

@@ -35,7 +35,68 @@ package enum Ownership {
         result.write(to: &reverted)
     }
 
+    /// `json` with the earlier values of the fields that these managers gave up in an edit.
+    package static func reclaimed(
+        _ json: JSON, before: Object, after: Object, by isWanted: (String) -> Bool
+    ) -> JSON {
+        let lost = fields(of: before, isWanted).subtracting(fields(of: after, isWanted))
+        return lost.copy(from: before.json, to: json, adds: false) ?? json
+    }
+
+    /// `target` with the fields that these managers own in `source`, and with that ownership.
+    package static func adopting(
+        _ target: Object, from source: Object, by isWanted: (String) -> Bool
+    ) -> JSON {
+        let taken: FieldSet = fields(of: source, isWanted)
+        var json: JSON = taken.copy(from: source.json, to: target.json, adds: true) ?? target.json
+        var result: ManagedFields = managers(of: target)
+        for entry in managers(of: source).entries where isWanted(entry.owner.manager) {
+            result[entry.owner] = entry
+        }
+        result.write(to: &json)
+        return json
+    }
+
+    private static func fields(of object: Object, _ isWanted: (String) -> Bool) -> FieldSet {
+        let entries = managers(of: object).entries.filter {
+            $0.owner.subresource != "status" && isWanted($0.owner.manager)
+        }
+        return FieldSet.union(entries.map(\.fields)[...])
+    }
+
     private static func managers(of object: Object) -> ManagedFields {
         ManagedFields(stored: ManagedFields.list(in: object.json))
+    }
+}
+
+extension FieldSet {
+    /// `target` with the values that `source` has at the set's leaves. What `target` lacks is
+    /// copied only with `adds`.
+    fileprivate func copy(from source: JSON?, to target: JSON?, adds: Bool) -> JSON? {
+        guard !isEmpty, let source, source != target, adds || target != nil else { return target }
+        // An empty record is a leaf too, and others may own what it holds by now.
+        guard !children.isEmpty else {
+            return source.objectValue == nil ? source : target ?? source
+        }
+        var result: JSON = target ?? (source.arrayValue == nil ? [:] : [])
+        for (step, set) in children {
+            switch PathStep(step) {
+            case .field(let name)? where result.objectValue != nil:
+                let value: JSON? = set.copy(from: source[name], to: result[name], adds: adds)
+                result[name] = value
+            case .keys(let keys)? where result.arrayValue != nil:
+                func matches(_ item: JSON) -> Bool { keys.allSatisfy { item[$0.key] == $0.value } }
+                guard let item: JSON = source.elements.first(where: matches) else { continue }
+                var items: [JSON] = result.elements
+                if let index: Int = items.firstIndex(where: matches) {
+                    items[index] = set.copy(from: item, to: items[index], adds: adds) ?? item
+                } else if adds, set.isMember {
+                    items.append(item)
+                }
+                result = .array(items)
+            default: continue
+            }
+        }
+        return result == [:] || result == [] ? target : result
     }
 }

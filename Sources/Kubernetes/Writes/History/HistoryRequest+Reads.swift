@@ -79,6 +79,7 @@ extension HistoryRequest {
             change.after = try await past.object(name, at: to)
             let isSame: Bool = change.before?.uid == change.after?.uid
             if isSame, change.fields.allSatisfy(Self.isHeartbeat) { continue }
+            if writes[key] == nil, change.nature == .heartbeat { continue }
             guard items.count < limit, !budget.isSpent else {
                 notes.append(.string("only the first \(items.count) objects are shown"))
                 break

@@ -28,6 +28,8 @@ final class StagedCommit {
     var ownKeys: Set<Bytes> = []
     /// The kinds of which the same undo deletes an object that still holds its quota and ports.
     var lingering: Set<ResourceKind> = []
+    /// `Outcome.entailed`. The caller needs no right to these, and is not shown their fields.
+    var entailed: Set<ObjectName> = []
 
     init(_ request: HistoryRequest, manager: String, isDryRun: Bool) {
         self.request = request
@@ -64,9 +66,20 @@ final class StagedCommit {
         }
     }
 
+    /// Creates an object with the status that the history has for it.
+    func add(withStatus new: Object) async throws(APIError) {
+        var options: WriteOptions = options
+        options.isApply = true
+        try await admit("create", new, over: nil, options) { options throws(APIError) in
+            try await request.pipeline.stage(withStatus: new, options, session)
+        }
+    }
+
     /// Cancels the deletion of `old`. That needs the permission to create it, too.
     func revive(_ new: Object, over old: Object) async throws(APIError) {
-        try await request.caller.require("create", ObjectName(old))
+        if !entailed.contains(ObjectName(old)) {
+            try await request.caller.require("create", ObjectName(old))
+        }
         var options: WriteOptions = options
         options.isApply = true
         try await admit("update", new, over: old, options) { options throws(APIError) in
@@ -119,7 +132,7 @@ final class StagedCommit {
         if access.verb == "update", try await !request.caller.may(access) {
             access.verb = "patch"
         }
-        let isAllowed: Bool = try await request.caller.may(access)
+        let isAllowed: Bool = try await request.caller.may(access) || entailed.contains(name)
         let annotations = AuditAnnotations()
         var result: JSON?
         defer {
@@ -182,7 +195,8 @@ final class StagedCommit {
         var budget: SizeBudget = .answer
         var detailed: Int = 0
         for change in changes where withItems {
-            let item: JSON = change.json(showsSecrets: showsSecrets, withFields: !budget.isSpent)
+            let isShown: Bool = !budget.isSpent && !entailed.contains(change.subject)
+            let item: JSON = change.json(showsSecrets: showsSecrets, withFields: isShown)
             if !budget.isSpent { detailed += 1 }
             budget.charge(item)
             items.append(item)

@@ -12,7 +12,11 @@ struct Timeline {
     /// Finding these scans the history, so it waits until the walk reaches a gap.
     private var deletions: [Int64]?
 
-    init(_ past: Past, _ subject: ObjectName, from revision: Int64? = nil) {
+    /// With `deletions`, which are the revisions of those that matter, none are searched for.
+    init(
+        _ past: Past, _ subject: ObjectName, from revision: Int64? = nil, deletions: [Int64]? = nil
+    ) {
+        self.deletions = deletions
         self.past = past
         self.subject = subject
         position = min(revision ?? past.newest, past.newest)

@@ -37,6 +37,8 @@ public struct JournalEntry: Sendable, Equatable {
         /// A component of the cluster, as opposed to an API client.
         public let isController: Bool
         public var session: Session?
+        /// Nil for a component, and in the entries of releases before 0.6.
+        package var nature: WriteNature?
 
         public init(user: String, manager: String, isController: Bool) {
             self.user = user
@@ -49,6 +51,7 @@ public struct JournalEntry: Sendable, Equatable {
             manager = json["manager"]?.stringValue ?? ""
             isController = json["controller"] == true
             session = Session(author: json)
+            nature = json["nature"]?.stringValue.map { WriteNature(rawValue: $0) ?? .state }
         }
     }
 
@@ -129,6 +132,9 @@ public struct JournalEntry: Sendable, Equatable {
             if let session: Session = share.author.session {
                 write(#","session":"#, .integer(session.id))
                 write(#","command":"#, .string(session.command))
+            }
+            if let nature: WriteNature = share.author.nature {
+                write(#","nature":"#, .string(nature.rawValue))
             }
             write(#","keys":"#, .array(share.keyHashes.map(JSON.integer)))
         }

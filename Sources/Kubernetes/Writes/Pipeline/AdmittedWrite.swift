@@ -10,6 +10,8 @@ public struct AdmittedWrite: Sendable {
     public let object: Object
     public let key: Bytes
     let value: Bytes
+    /// The object before and after, in the writer's version. Only a single write has them.
+    var versions: (old: Object, new: Object)?
     var effect: Effect
     /// The first one guards the object's own key.
     public var guards: [CommitRequest.Guard]

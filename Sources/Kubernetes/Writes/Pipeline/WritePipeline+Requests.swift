@@ -1,6 +1,7 @@
 import Basics
 public import Documents
 import Identity
+import Journal
 import Kinds
 import ObjectCache
 public import Objects
@@ -53,6 +54,7 @@ extension WritePipeline {
             var write: AdmittedWrite = try await charge(request, session)
             // An update without changes still migrates an object to the storage version.
             if write.effect == .nothing, write.object.json != stored.json { write.effect = .put }
+            write.versions = (old, Object(kind: old.kind, json: request.object))
             return write
         }
     }
@@ -71,7 +73,10 @@ extension WritePipeline {
             let old: Object = try await stored.presented(as: latest(kind, session))
             let decision = try Strategy.prepareDelete(
                 kind, old: old, options: deletion, now: cache.wallTime)
-            return try await admit(.delete(old, decision), combined, session, now: cache.wallTime)
+            var write: AdmittedWrite = try await admit(
+                .delete(old, decision), combined, session, now: cache.wallTime)
+            write.versions = (old, write.object)
+            return write
         }
     }
 
@@ -103,6 +108,9 @@ extension WritePipeline {
             if options.isDryRun || write.effect == .nothing { return result }
             if kind == .event { write.lease = try await eventLeases.current(store) }
             var request = session.commit([write])
+            let nature: WriteNature = options.nature(
+                from: write.versions?.old,
+                to: result.isGone ? nil : write.versions?.new ?? write.object)
             // Freed now, its memory is still in the processor's cache, for the next request.
             _ = consume write
             let ownGuards: Int = request.guards.count
@@ -110,7 +118,7 @@ extension WritePipeline {
             if !options.mutations.isEmpty {
                 request.mutations = options.mutations + request.mutations
             }
-            switch try await commit(request.journaled(options, at: cache.wallTime)) {
+            switch try await commit(request.journaled(options, as: nature, at: cache.wallTime)) {
             case .committed(_, let last):
                 result.revision = last
                 return result

@@ -4,6 +4,7 @@ import Kinds
 import ObjectCache
 public import Objects
 public import Store
+import Views
 
 /// A client's write of several objects in one commit.
 extension WritePipeline {
@@ -27,6 +28,23 @@ extension WritePipeline {
         if new.kind == .event, !options.isDryRun {
             write.lease = try await eventLeases.current(store)
         }
+        try await session.stage(write.object)
+        return write
+    }
+
+    /// Admits a create that keeps the object's status and generation, which no REST request can do.
+    /// They are not reviewed, so they must come from the store and never from the client.
+    package func stage(
+        withStatus new: Object, _ options: WriteOptions, _ session: AdmissionSession
+    ) async throws(APIError) -> AdmittedWrite {
+        let now: WallTime = cache.wallTime
+        let begun = try Strategy.beginCreate(
+            new.kind, new.json, namespace: new.namespace, now: now, uid: new.uid, nameSuffix: "")
+        var request = try await reviewCreate(new.kind, begun, options, session, now: now)
+        session.warnings += Strategy.warnings(new.kind, request.object, old: nil)
+        request.object["status"] = AnyKind(new).status
+        request.object.set(.integer(max(1, new.generation)), at: "metadata", "generation")
+        let write: AdmittedWrite = try await charge(request, session)
         try await session.stage(write.object)
         return write
     }

@@ -28,6 +28,8 @@ struct InverseMerge {
 
     /// The name of the records that are not merged, but taken back whole.
     var wholeRecord: String?
+    /// Whether a value that was changed again later stays.
+    var keepsLater: Bool = false
     private(set) var conflicts: [Conflict] = []
     private var path: [String] = []
 
@@ -60,6 +62,7 @@ struct InverseMerge {
             if items.isEmpty, widensIfEmptied(current, before, after) { return keep(current) }
             return items.isEmpty && mayVanish ? nil : .array(items)
         }
+        if keepsLater { return keep(current) }
         addConflict(.overwritten)
         return before
     }

@@ -36,6 +36,14 @@ package struct Outcome: Sendable {
     package internal(set) var notes: [String] = []
     /// What the user can do if the write of this name is rejected.
     package internal(set) var advice: [ObjectName: String] = [:]
+    /// The claims whose data cannot return. Unless this is empty, nothing may be written.
+    package internal(set) var losses: [Remainder] = []
+    /// What the writes will lead to, as sentences with the gravest first.
+    package internal(set) var consequences: [String] = []
+    /// The created objects that keep their status.
+    package internal(set) var withStatus: Set<ObjectName> = []
+    /// The writes that the permission for another one covers: a claim's volume, a Service's lock.
+    package internal(set) var entailed: Set<ObjectName> = []
     private var places: [ObjectName: Int] = [:]
     private var checksum: UInt32 = 0
 

@@ -15,10 +15,11 @@ struct Reversal {
 
     /// `edits` are newest first. Their fields return to their earlier managers. Owners and
     /// finalizers stay, unless `revertsLinks`: a past owner may be gone, in which case the object
-    /// would be collected.
+    /// would be collected. With `isOfRelease`, a field that Helm gave up gets its earlier value,
+    /// as in a rollback, whoever has taken it over.
     init(
         _ current: Object, without edits: [Subject.Edit], revertsLinks: Bool = false,
-        wholeRecord: String? = nil
+        wholeRecord: String? = nil, keepsLater: Bool = false, isOfRelease: Bool = false
     ) {
         let kept: [String] =
             Self.ownMetadata + (revertsLinks ? [] : ["ownerReferences", "finalizers"])
@@ -30,16 +31,25 @@ struct Reversal {
         }
         var result: Object = current
         var merge = InverseMerge()
-        merge.wholeRecord = wholeRecord
+        (merge.wholeRecord, merge.keepsLater) = (wholeRecord, keepsLater)
+        var reclaimed: [FieldChange] = []
         for edit in edits {
             var reverted =
                 merge.revert(
                     result.json, before: content(edit.before), after: content(edit.after),
                     shape: ValueShape(current.kind)) ?? result.json
+            if isOfRelease {
+                let merged: JSON = reverted
+                reverted = Ownership.reclaimed(merged, before: edit.before, after: edit.after) {
+                    $0.lowercased().contains("helm")
+                }
+                reclaimed += FieldChange.between(merged, reverted)
+            }
             Ownership.revert(&reverted, from: result, before: edit.before, after: edit.after)
             result.json = reverted
         }
         target = result
         conflicts = merge.conflicts.filter { !$0.path.hasSuffix(FieldChange.lastAppliedKey) }
+        conflicts += reclaimed.map { InverseMerge.Conflict(path: $0.path, result: .overwritten) }
     }
 }

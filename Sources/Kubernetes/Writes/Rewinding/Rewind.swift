@@ -3,8 +3,8 @@ package import Objects
 
 /// An undo of any form, as a pure function from states and a scope to writes and notes.
 ///
-/// It takes back what API clients did. What controllers made of that, they redo by themselves.
-/// See docs/reference/history.md.
+/// It takes back what clients asked for. What controllers made of that, they redo by themselves,
+/// and what programs have recorded stays. See docs/reference/history.md.
 package struct Rewind: Sendable {
     package enum Decision: Sendable {
         /// Add the answers to the surroundings, and ask again.
@@ -28,6 +28,8 @@ package struct Rewind: Sendable {
     package var excluded: [ObjectName] = []
     /// False if controllers may act between the writes.
     package var isOneCommit: Bool = true
+    /// Whether a claim may return without its data. Otherwise that refuses the undo.
+    package var allowsMissingData: Bool = false
     /// By claim: the volume that it gets in place of its earlier one. Each must be a subject.
     package var newVolumes: [ObjectName: NewVolume] = [:]
 

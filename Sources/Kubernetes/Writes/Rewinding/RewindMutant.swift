@@ -9,13 +9,23 @@ package enum RewindMutant: UInt8, Sendable, CaseIterable {
     case scaleDownDeletesClaims
     case dependentsStayDeleted
     case ownersKeepOldUID
+    case programsRewound
+    case lockHandedBack
+    case programsObjectsPruned
+    case programsDeletionsUndone
+    case deletedStateIsStale
+    case statusForgotten
+    case finishedJobRunsAgain
+    case editorGetsNoVolume
+    case anothersVolumeReturns
+    case lostDataIgnored
 
     #if MUTANTS
         /// Set once, before anything runs.
         nonisolated(unsafe) package static var active: RewindMutant?
 
-        static func isOn(_ mutant: RewindMutant) -> Bool { unsafe active == mutant }
+        package static func isOn(_ mutant: RewindMutant) -> Bool { unsafe active == mutant }
     #else
-        static func isOn(_ mutant: RewindMutant) -> Bool { false }
+        package static func isOn(_ mutant: RewindMutant) -> Bool { false }
     #endif
 }

@@ -42,7 +42,12 @@ extension Rewinder {
     func bringBack(_ subject: Subject) {
         guard var object: Object = subject.then else { return }
         let last: Object = subject.last ?? object
-        if last.hasFinished, !subject.isNamed {
+        let home = ObjectName(.namespace, namespace: "", name: object.namespace)
+        // A Job that has outlived its time to live would only be collected again.
+        let hasExpired: Bool =
+            subject.isByComponent && !restoredContainers.contains(home)
+            && BatchV1.Job(last).spec.ttlSecondsAfterFinished != nil
+        if last.hasFinished, !subject.isNamed, last.kind == .pod || hasExpired {
             guard !subject.isDependent else { return }
             return outcome.leaveOut(subject.name, "it had finished and is not run again")
         }
@@ -51,14 +56,20 @@ extension Rewinder {
         }
         var revision: Int64 = subject.revision
         // A claim that was bound later has data too.
-        if last.kind == .persistentVolumeClaim, last.revision > revision {
+        if last.kind == .persistentVolumeClaim, last.revision > revision,
+            object.asClaim.status.phase == "Pending"
+        {
             object.spec = last.spec
             object.status = last.status
             revision = last.revision
         }
+        let keepsStatus: Bool = addLastState(to: &object, of: subject)
         if object.kind == .statefulSet { keepClaimsOfSurplusPods(&object, at: subject.revision) }
         let identity = Bytes("\(object.uid) \(object.revision)".utf8)
-        returns.append(Return(object: object, revision: revision, way: .create, identity: identity))
+        returns.append(
+            Return(
+                object: object, revision: revision, way: .create, identity: identity,
+                keepsStatus: keepsStatus))
         if object.holdsData, !object.isStorage { restoredContainers.insert(subject.name) }
         if object.kind == .statefulSet { growths.append(Growth(object, from: nil)) }
     }
@@ -122,6 +133,7 @@ extension Rewinder {
         guard !rewind.excludes(name) else { return outcome.leaveOut(name, "it is excluded") }
         guard !subject.isDependent || may("create", name) else {
             guard !Self.routineKinds.contains(name.kind) else { return }
+            if subject.now == nil { lose(subject.then, "you may not create the claim") }
             return outcome.leaveOut(name, "it went with its owner, and you may not create it")
         }
         guard let now: Object = subject.now else { return bringBack(subject) }
@@ -141,6 +153,9 @@ extension Rewinder {
         let wasOwned: Bool = subject.then?.controllerOwner?.name == growth.set.name
         if growth.deletesScaled || wasOwned { return returnDependent(subject) }
         guard subject.now?.uid != subject.then?.uid else { return }
+        if subject.now == nil, !rewind.excludes(subject.name) {
+            lose(subject.then, "it was deleted separately, so undo that first")
+        }
         outcome.leaveOut(
             subject.name,
             "it was deleted separately, so its pod starts without its data; undo that first")

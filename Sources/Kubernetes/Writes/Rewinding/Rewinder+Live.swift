@@ -23,7 +23,9 @@ extension Rewinder {
             return outcome.leaveOut(subject.name, "it was created again, and cannot be edited")
         }
         var whole: Subject = subject
-        if whole.edits.isEmpty { whole.edits = [Subject.Edit(before: then, after: now)] }
+        if whole.edits.isEmpty, whole.programs.isEmpty {
+            whole.edits = [Subject.Edit(before: then, after: now)]
+        }
         revert(whole, now)
     }
 
@@ -37,8 +39,11 @@ extension Rewinder {
         if case .edit = subject.role { revertsLinks = true }
         let reversal: Reversal = validReversal(of: subject, now, revertsLinks: revertsLinks)
         var target: Object = reversal.target
+        let kept: [String] = keepState(&target, of: subject, now)
         if !subject.isState {
-            nameConflicts(reversal.conflicts, of: name)
+            nameConflicts(reversal.conflicts.filter { !kept.contains($0.path) }, of: name)
+        } else if !subject.programs.isEmpty {
+            nameState(in: target, of: subject)
         } else if let then: Object = subject.then {
             nameDifference(of: target, from: then)
         }
@@ -76,7 +81,11 @@ extension Rewinder {
     /// A merge may leave half a probe, or two fields that exclude each other. The smallest record
     /// around the invalid field then goes back whole.
     private func validReversal(of subject: Subject, _ now: Object, revertsLinks: Bool) -> Reversal {
-        let merged = Reversal(now, without: subject.edits, revertsLinks: revertsLinks)
+        let isOfRelease: Bool = followsRelease(now)
+        let merged = Reversal(
+            now, without: subject.edits, revertsLinks: revertsLinks,
+            keepsLater: subject.isState && !subject.programs.isEmpty && !isOfRelease,
+            isOfRelease: isOfRelease)
         guard !subject.isState, let error: APIError = rejection(of: merged.target, over: now),
             let field: String = Self.causes(of: error).first?.field.ifPresent
         else { return merged }
@@ -84,7 +93,8 @@ extension Rewinder {
         let large: Set<String> = ["spec", "template", "metadata", "containers", "initContainers"]
         for name in names.reversed().prefix(while: { !large.contains($0) }) {
             let coarse = Reversal(
-                now, without: subject.edits, revertsLinks: revertsLinks, wholeRecord: name)
+                now, without: subject.edits, revertsLinks: revertsLinks, wholeRecord: name,
+                isOfRelease: isOfRelease)
             if rejection(of: coarse.target, over: now) == nil { return coarse }
         }
         return merged
@@ -198,7 +208,7 @@ extension Rewinder {
             "still differs in \(Self.listed(paths)), which a controller or an operator changed")
     }
 
-    private static func listed(_ paths: [String]) -> String {
+    static func listed(_ paths: [String]) -> String {
         let rest: String = paths.count > pathsMax ? " and \(paths.count - pathsMax) more" : ""
         return paths.prefix(pathsMax).map { String($0.prefix(300)) }.joined(separator: ", ") + rest
     }

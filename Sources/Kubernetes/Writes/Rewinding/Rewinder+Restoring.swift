@@ -8,7 +8,7 @@ import Views
 ///
 /// Restored objects get new UIDs, so tokens that were bound to the old ones stay invalid.
 extension Rewinder {
-    private static let trashNote: String = "its data returns if it is still in the node's trash"
+    static let trashNote: String = "its data returns if it is still in the node's trash"
     static let bindingKeys: [String] = [
         "pv.kubernetes.io/bind-completed", "pv.kubernetes.io/bound-by-controller",
         "volume.kubernetes.io/selected-node",
@@ -29,7 +29,14 @@ extension Rewinder {
         where item.object.kind == .persistentVolume
             && outcome.write(to: ObjectName(item.object)) == nil
         {
-            write(item)
+            // Reserved by name, it would go to the next claim, even if its directory is lost.
+            if let claim: ObjectName = item.object.namedClaim?.name, rewind.excludes(claim),
+                case .create = item.way
+            {
+                outcome.leaveOut(ObjectName(item.object), "its claim is excluded")
+            } else {
+                write(item)
+            }
         }
     }
 
@@ -51,15 +58,21 @@ extension Rewinder {
         }
         if let new: NewVolume = rewind.newVolumes[name] {
             attach(new, to: &object, item)
-        } else if object.kind == .persistentVolumeClaim, !reattachVolume(&object, at: item.revision)
+        } else if object.kind == .persistentVolumeClaim,
+            let reason: String = reattachVolume(&object, at: item.revision)
         {
+            lose(item.object, reason)
             guard item.replaced == nil else {
                 return outcome.leaveOut(name, "its earlier volume cannot be restored")
             }
-            outcome.notes.append(
-                "\(name) comes back unbound: the data of a deleted volume cannot be restored")
+            outcome.notes.append("\(name) comes back unbound: \(reason)")
         }
-        clearRuntimeState(&object, at: item.revision)
+        clearRuntimeState(&object, at: item.revision, keepsStatus: item.keepsStatus)
+        if object.kind == .endpoints, item.replaced == nil { entailLock(&object) }
+        if item.keepsStatus {
+            object.status = renamed(object.status)
+            outcome.withStatus.insert(name)
+        }
         if !RewindMutant.isOn(.ownersKeepOldUID) { object.metadata = renamed(object.metadata) }
         object.meta.uid = uids[item.object.uid] ?? Names.uid(using: &random)
         if AnyKind(object.json).spec != nil { object.spec = renamed(object.spec) }
@@ -88,7 +101,7 @@ extension Rewinder {
         return volume.namedClaim?.uid == claim.uid ? volume : nil
     }
 
-    private func mayWrite(_ name: ObjectName, over stored: Object?) -> Bool {
+    func mayWrite(_ name: ObjectName, over stored: Object?) -> Bool {
         guard let stored else { return may("create", name) }
         return may("update", name) && (!stored.isBeingDeleted || may("create", name))
     }
@@ -116,61 +129,6 @@ extension Rewinder {
         dependent.ownerReferences = kept
     }
 
-    /// False if the claim does not get a volume back.
-    private func reattachVolume(_ claim: inout Object, at revision: Int64) -> Bool {
-        for key in Self.bindingKeys { claim.setAnnotation(key, nil) }
-        guard claim.asClaim.status.phase != "Pending", let name = claim.namedVolume else {
-            return false
-        }
-        if recoverLocalVolume(name, of: claim, at: revision) { return true }
-        guard let volume: Object = volume(of: claim), !volume.isBeingDeleted,
-            Self.policy(volume) == "Retain"
-        else {
-            claim.asClaim.spec.volumeName = ""
-            return false
-        }
-        guard mayWrite(name, over: volume) else {
-            outcome.notes.append("\(name) was retained; an administrator must clear its claimRef")
-            return true
-        }
-        var rebound: Object = volume
-        rebound.spec = renamed(volume.spec)
-        outcome.add(.update(rebound, over: volume), identity: [])
-        outcome.notes.append("\(ObjectName(claim)) is bound again to the retained \(name)")
-        return true
-    }
-
-    /// Writes a local volume with the policy Delete again, for its node to take the directory out
-    /// of the trash. False if the volume is of another kind or cannot be written.
-    private func recoverLocalVolume(_ name: ObjectName, of claim: Object, at revision: Int64)
-        -> Bool
-    {
-        let current: Object? = object(name)
-        guard var volume: Object = current ?? object(name, at: revision), Self.goesToTrash(volume),
-            let holder = volume.namedClaim, holder.name == ObjectName(claim),
-            holder.uid == nil || holder.uid == claim.uid
-        else { return false }
-        guard mayWrite(name, over: current) else {
-            outcome.notes.append(
-                "an administrator can get \(name) back from its node's trash with undo")
-            return false
-        }
-        // Reserved by name, it is not released again before the claim exists.
-        volume.asVolume.spec.claimRef.uid = ""
-        if let current {
-            outcome.add(
-                current.isBeingDeleted
-                    ? .revive(volume, over: current) : .update(volume, over: current),
-                identity: [])
-        } else {
-            volume.meta.uid = Names.uid(using: &random)
-            volume.meta.managedFields = []
-            outcome.add(.create(volume), identity: [])
-        }
-        outcome.notes.append("\(ObjectName(claim)) is bound again to \(name); \(Self.trashNote)")
-        return true
-    }
-
     static func policy(_ volume: Object) -> String {
         volume.asVolume.spec.persistentVolumeReclaimPolicy
     }
@@ -180,9 +138,9 @@ extension Rewinder {
             && policy(volume) == "Delete"
     }
 
-    private func clearRuntimeState(_ object: inout Object, at revision: Int64) {
+    private func clearRuntimeState(_ object: inout Object, at revision: Int64, keepsStatus: Bool) {
         let name = ObjectName(object)
-        object.meta.managedFields.removeAll { $0.subresource == "status" }
+        object.meta.managedFields.removeAll { $0.subresource == "status" && !keepsStatus }
         object.finalizers.removeAll { $0 == "foregroundDeletion" || $0 == "orphan" }
         if object.kind == .pod {
             if !object.namesItsNode { object.asPod.spec.nodeName = "" }
@@ -190,7 +148,8 @@ extension Rewinder {
             outcome.notes.append(
                 "\(name) starts again; its logs and local files cannot be restored")
         } else if object.kind == .job {
-            outcome.notes.append("\(name) runs again from the start")
+            let fate: String = keepsStatus ? "returns as finished" : "runs again from the start"
+            outcome.notes.append("\(name) \(fate)")
         } else if object.kind == .persistentVolume {
             // Reserved by name alone, it would go to a later claim of that name.
             if object.namedClaim != nil, !wasReleased(object, policy: "Retain", at: revision) {

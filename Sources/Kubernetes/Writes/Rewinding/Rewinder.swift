@@ -1,5 +1,6 @@
 import Basics
 import Documents
+import Journal
 import Kinds
 import Objects
 import Views
@@ -21,10 +22,11 @@ final class Rewinder {
         var revision: Int64
         var way: Way
         var identity: Bytes
+        var keepsStatus: Bool = false
     }
 
     let rewind: Rewind
-    private let releases: RewoundReleases
+    let releases: RewoundReleases
     private let surroundings: Surroundings
     private(set) var unanswered: Set<Surroundings.Question> = []
     var outcome: Outcome = Outcome()
@@ -38,6 +40,8 @@ final class Rewinder {
     /// The namespaces and definitions that are restored, and the definitions that cannot be.
     var restoredContainers: Set<ObjectName> = []
     var refusedDefinitions: Set<ObjectName> = []
+    /// The field managers of the programs whose state goes back with their volumes.
+    var restoredPrograms: Set<String> = []
     /// From old to new.
     var uids: [String: String] = [:]
 
@@ -52,6 +56,7 @@ final class Rewinder {
         func isContainer(_ subject: Subject) -> Bool {
             subject.name.kind == .namespace || subject.name.kind == .customResourceDefinition
         }
+        findRestoredPrograms()
         for subject in rewind.subjects where isContainer(subject) { consider(subject) }
         for subject in rewind.subjects where !isContainer(subject) { consider(subject) }
         protectContents()
@@ -67,6 +72,8 @@ final class Rewinder {
         keepSurvivors()
         nameClaimsInUse()
         nameIdleExclusions()
+        nameAbandonedReplicas()
+        nameConsequences()
     }
 
     // MARK: - Questions
@@ -80,6 +87,8 @@ final class Rewinder {
     func object(_ name: ObjectName, at revision: Int64? = nil) -> Object? {
         objects(.object(name, at: revision)).first
     }
+
+    func removed(_ name: ObjectName) -> Object? { objects(.removed(name)).first }
 
     func list(_ kind: ResourceKind, in namespace: String) -> [Object] {
         objects(.list(kind, namespace: namespace))
@@ -101,7 +110,8 @@ final class Rewinder {
 
     // MARK: - One subject
 
-    private func consider(_ subject: Subject) {
+    private func consider(_ given: Subject) {
+        let subject: Subject = followingData(given)
         guard subject.isDependent || !rewind.excludes(subject.name) else {
             refusedDefinitions.insert(subject.name)
             return outcome.leaveOut(subject.name, "it is excluded")
@@ -122,6 +132,7 @@ final class Rewinder {
 
     private func considerState(_ subject: Subject) {
         guard subject.mayNeedRewind else { return }
+        if staysAsProgramLeftIt(subject) { return }
         guard let now: Object = subject.now else { return restore(subject) }
         guard let then: Object = subject.then else {
             guard wasAskedFor(subject, now) else { return }
@@ -173,6 +184,7 @@ final class Rewinder {
 
     private func reasonToKeep(_ new: Object, isEdited: Bool) -> String? {
         guard releases.contain(new) else {
+            if LeaderLock.isIn(new) { return "it holds a leader lock" }
             return new.holdsData ? "it may hold newer data" : isEdited ? "it was edited later" : nil
         }
         if new.isKeptByHelm { return "its chart tells Helm to keep it" }

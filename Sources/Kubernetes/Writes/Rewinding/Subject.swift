@@ -41,9 +41,17 @@ package struct Subject: Sendable {
     package var edits: [Edit] = []
     /// When the first of the edits was made.
     package var editTime: WallTime?
-    /// How `then` was when it was deleted. It matters only if `needsLastVersion`.
+    /// How a deleted object was when its deletion began. A pod or a claim is as it was at its end.
     package var last: Object?
-    /// Whether one of the cluster's components created `now`.
+    /// The field managers of the programs whose edits stay.
+    package var programs: Set<String> = []
+    /// For an action: what those programs have edited since, newest first.
+    package var programEdits: [Edit] = []
+    /// The program that created `now` or else deleted the object, if that is to stay.
+    package var decidingProgram: String?
+    /// Whether the user named a version or a write of a leader lock, and so asked to move it.
+    package var movesLock: Bool = false
+    /// Whether one of the cluster's components created `now` or else deleted the object.
     package var isByComponent: Bool = false
     /// Whether `now` is a newer record of a Helm release that existed then.
     package var supersedesRelease: Bool = false
@@ -86,20 +94,13 @@ package struct Subject: Sendable {
             || now.differsInHelmOwnership(from: then)
     }
 
-    /// A deleted Job or pod may have finished meanwhile, and a claim may have been bound.
-    package var needsLastVersion: Bool {
-        guard now == nil, let then, !isNamed else { return false }
-        if then.kind == .persistentVolumeClaim { return then.asClaim.status.phase == "Pending" }
-        return (then.kind == .job || then.kind == .pod) && !then.hasFinished
-    }
-
-    var isNamed: Bool {
+    package var isNamed: Bool {
         switch role {
         case .edit, .version: true
         case .state, .action, .dependent: false
         }
     }
 
-    var isState: Bool { if case .state = role { true } else { false } }
-    var isDependent: Bool { if case .dependent = role { true } else { false } }
+    package var isState: Bool { if case .state = role { true } else { false } }
+    package var isDependent: Bool { if case .dependent = role { true } else { false } }
 }

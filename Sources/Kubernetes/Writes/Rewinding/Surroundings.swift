@@ -7,6 +7,8 @@ package struct Surroundings: Sendable {
     package enum Question: Sendable, Hashable {
         /// The object at a revision or, for nil, now.
         case object(ObjectName, at: Int64?)
+        /// The object as it was when it was last removed, if the history has that.
+        case removed(ObjectName)
         /// The present objects of a kind in a namespace or, for an empty one, in the cluster.
         case list(ResourceKind, namespace: String)
         /// The present objects there that name one of these UIDs as an owner, of the kinds for
@@ -42,6 +44,7 @@ package struct Surroundings: Sendable {
         case .object(let name, let revision):
             let found: Object? = revision == nil ? whole.now[name] : whole.then[name]
             return .objects(found.map { [$0] } ?? [])
+        case .removed: return .objects([])
         case .list(let kind, let namespace):
             let found: [Object] = whole.now.values.filter {
                 $0.kind == kind && (namespace.isEmpty || $0.namespace == namespace)

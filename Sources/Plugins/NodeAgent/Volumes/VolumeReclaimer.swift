@@ -1,5 +1,6 @@
 import AgentCore
 import Basics
+import Documents
 import Host
 import Kinds
 package import Logging
@@ -7,6 +8,7 @@ import ObjectCache
 package import Objects
 import PodRuntime
 import Reconciling
+import Store
 import Views
 
 /// Moves the directories of released volumes to the trash, brings back those of volumes that
@@ -22,28 +24,36 @@ package final class VolumeReclaimer: Sendable {
         var version: Int = 0
     }
 
+    private struct Retention: Sendable, Equatable {
+        let seconds: Int64
+        var followsHistory: Bool = false
+    }
+
     private static let retryMilliseconds: UInt64 = 5_000
 
-    /// As good as for ever, and still a time that can be calculated with.
-    private static let secondsMax: Int64 = 1 << 37
-
     private let storage: LocalStorage
-    private let retentionSeconds: Watched<Int64>
+    private let report: DirectoryReport
+    private let retention: Watched<Retention>
     private let log: Logger
     private let known: Watched<Known> = Watched(Known())
     /// Whether the last sweep took out of the trash all that belongs to a volume again.
     private let isSwept: Watched<Bool> = Watched(false)
+    private let emptyings: Watched<Int> = Watched(0)
     private let reportedStuck: Locked<Set<String>> = Locked([])
 
     package init(_ storage: LocalStorage, retentionSeconds: UInt64, log: Logger) {
         self.storage = storage
-        self.retentionSeconds = Watched(Int64(clamping: retentionSeconds))
+        report = DirectoryReport(storage)
+        retention = Watched(Retention(seconds: Int64(clamping: retentionSeconds)))
         self.log = log
     }
 
-    /// Also applies to what is in the trash already.
-    package func setRetention(seconds: UInt64) {
-        retentionSeconds.update { $0 = Int64(clamping: seconds) }
+    /// Also applies to what is in the trash already. With `followsHistory`, a directory also stays
+    /// for as long as the history has its claim.
+    package func setRetention(seconds: UInt64, followsHistory: Bool) {
+        retention.update {
+            $0 = Retention(seconds: Int64(clamping: seconds), followsHistory: followsHistory)
+        }
     }
 
     /// Runs until the task is cancelled.
@@ -52,13 +62,17 @@ package final class VolumeReclaimer: Sendable {
             group.addTask { await self.follow() }
             group.addTask { await self.sweepAfterChanges(warn) }
             group.addTask { await self.expire() }
+            group.addTask { await self.reportEmptyings() }
         }
     }
 
     /// Removes everything in the trash, whatever its age. Returns whether there was anything.
     package func emptyTrash() async -> Bool {
-        let wasDue: Bool = await purge(through: .max)
-        if wasDue { log.warning("emptied the volume trash: the disk is nearly full") }
+        let wasDue: Bool = await purge { _ in true }
+        if wasDue {
+            log.warning("emptied the volume trash: the disk is nearly full")
+            emptyings.update { $0 += 1 }
+        }
         return wasDue
     }
 
@@ -155,6 +169,8 @@ package final class VolumeReclaimer: Sendable {
                 return nil
             }
             if let reason { warn(volume, "The volume's directory \(reason); the data is kept") }
+            // Once the volume is gone, an undo goes by the report.
+            try await report.publish()
             if case .failed(let error) = await storage.access.delete(volume) { throw error }
             return nil
         } catch {
@@ -164,23 +180,78 @@ package final class VolumeReclaimer: Sendable {
 
     /// Apart from the sweeps, which must not wait for the removal of a large directory.
     private func expire() async {
+        let path: String = storage.host.directory + "/trash-ages.json"
+        // A file that is lost or cannot be written only keeps the directories longer.
+        var ages = TrashAges(
+            saved: try? await storage.host.blocking { try JSON.parse(Files.read(path)) })
+        var (elapsed, hasFailed): (UInt64, Bool) = (0, false)
         while true {
             await isSwept.wait { $0 }
             guard !Task.isCancelled else { return }
-            let seconds = retentionSeconds.value
-            let cutoff = ClockSteps.ofProcess().cutoff(
-                seconds: min(seconds, Self.secondsMax), now: .now())
-            _ = await purge(through: cutoff.seconds)
-            let pause = UInt64(min(max(seconds / 10, 1), 60)) * 1_000
-            await retentionSeconds.wait(milliseconds: pause) { $0 != seconds }
+            let (current, before) = (retention.value, ages)
+            do {
+                let due: Set<Int64> = try await due(&ages, after: elapsed, current)
+                try await report.publish(without: due)
+                _ = await purge { due.contains($0) }
+                hasFailed = false
+            } catch {
+                if !hasFailed, !Task.isCancelled { log.info("the volume trash waits: \(error)") }
+                hasFailed = true
+            }
+            if ages != before {
+                let bytes: Bytes = ages.saved.bytes()
+                try? await storage.host.blocking { try Files.replace(path, with: bytes) }
+            }
+            let pause = UInt64(min(max(current.seconds / 10, 1), 60)) * 1_000
+            let start: MonotonicTime = .now()
+            await retention.wait(milliseconds: pause) { $0 != current }
+            elapsed = min(pause, MonotonicTime.now().milliseconds(since: start))
         }
     }
 
-    private func purge(through seconds: Int64) async -> Bool {
+    /// The time counts only if the store answers, because history does not age without it.
+    private func due(_ ages: inout TrashAges, after elapsed: UInt64, _ retention: Retention)
+        async throws -> Set<Int64>
+    {
+        let trash: VolumeTrash = storage.folder.trash
+        let folders: [Int64] = try await storage.host.blocking { try trash.times() }
+        var probe = RangeRequest(ResourceKind.persistentVolume.prefix())
+        probe.countOnly = true
+        let store: any Store = storage.access.store
+        let newest: Int64 = folders.isEmpty ? 0 : try await store.range(probe).revision
+        ages.advance(folders, byMilliseconds: Int64(clamping: elapsed), revision: newest)
+        var due: Set<Int64> = []
+        for (folder, revision) in ages.older(thanSeconds: retention.seconds) {
+            if retention.followsHistory {
+                probe.revision = max(1, revision - 1)
+                do throws(StoreError) {
+                    _ = try await store.range(probe)
+                    break
+                } catch {
+                    guard error.code == .compacted else { throw error }
+                }
+            }
+            due.insert(folder)
+        }
+        return due
+    }
+
+    /// A full disk cannot wait for a server. If this fails, `expire` tries again.
+    private func reportEmptyings() async {
+        var seen: Int = 0
+        while true {
+            await emptyings.wait { [seen] in $0 != seen }
+            guard !Task.isCancelled else { return }
+            seen = emptyings.value
+            try? await report.publish()
+        }
+    }
+
+    private func purge(where isDue: @escaping @Sendable (Int64) -> Bool) async -> Bool {
         let trash: VolumeTrash = storage.folder.trash
         let result: (wasDue: Bool, stuck: [String])
         do {
-            result = try await storage.host.blocking { try trash.purge(through: seconds) }
+            result = try await storage.host.blocking { try trash.purge(where: isDue) }
         } catch {
             if !Task.isCancelled, reportedStuck.withLock({ $0.insert(error.message).inserted }) {
                 log.warning("cannot empty the volume trash: \(error.message)")

@@ -12,8 +12,17 @@ package struct VolumeTrash: Sendable {
     private var doomed: String { path + "/removing" }
 
     /// Oldest first.
-    private func times() throws(FileError) -> [Int64] {
+    func times() throws(FileError) -> [Int64] {
         try Files.directories(in: path).compactMap { Int64($0) }.sorted()
+    }
+
+    /// The directories in all folders but these.
+    func names(without omitted: Set<Int64>) throws(FileError) -> [String] {
+        var names: [String] = []
+        for time in try times() where !omitted.contains(time) {
+            names += try Files.entriesIfPresent("\(path)/\(time)")
+        }
+        return names
     }
 
     /// Moves a directory in. On a disk that has no room even for that, it is removed instead.
@@ -45,11 +54,12 @@ package struct VolumeTrash: Sendable {
         return false
     }
 
-    /// Removes what was deleted at or before `seconds`, and what an earlier call left.
+    /// Removes the folders that are due, and what an earlier call left.
     /// Returns whether anything was due, and the paths that could not be removed.
-    package func purge(through seconds: Int64) throws(FileError) -> (wasDue: Bool, stuck: [String])
-    {
-        let due: [Int64] = try times().filter { $0 <= seconds }
+    package func purge(where isDue: (Int64) -> Bool) throws(FileError) -> (
+        wasDue: Bool, stuck: [String]
+    ) {
+        let due: [Int64] = try times().filter(isDue)
         var stuck: [String] = []
         for time in due {
             let folder: String = "\(path)/\(time)"

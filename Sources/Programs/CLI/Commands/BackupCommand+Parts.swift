@@ -69,6 +69,8 @@ extension BackupCommand {
             help: ArgumentHelp("Restore a copy under this new name.", valueName: "name"))
         var newName: String?
         @Flag(help: "With --namespace: restore the objects alone.") var withoutVolumes: Bool = false
+        @Flag(help: "With --namespace: also take back what programs in pods wrote.")
+        var includePrograms: Bool = false
         @Flag(help: "Only show what would change.") var dryRun: Bool = false
         @Flag(name: .shortAndLong, help: "Do not ask.") var yes: Bool = false
         @OptionGroup var place: AnyDirectoryFlags
@@ -82,6 +84,9 @@ extension BackupCommand {
             let isClaim: Bool = claim != nil
             if isClaim, withoutVolumes {
                 throw ValidationError("--without-volumes goes with --namespace")
+            }
+            if isClaim, includePrograms {
+                throw ValidationError("--include-programs goes with --namespace")
             }
             let saved = try part(text, of: isClaim ? "--claim" : "--namespace", isClaim: isClaim)
             guard let newName else { return (saved, saved) }
@@ -109,7 +114,8 @@ extension BackupCommand {
             request.ownDirectory = place.directory
             request.skipsVolumes = withoutVolumes
             let recovery = try PartRecovery(
-                saved, as: target, from: request, into: place.directory, scratch: scratch)
+                saved, as: target, from: request, into: place.directory, scratch: scratch,
+                includesPrograms: includePrograms)
             defer { recovery.discard() }
             var preview: JSON = try recovery.preview(checks: true)
             for line in recovery.lines { say(ChangeText.printable(line)) }
@@ -162,6 +168,7 @@ extension BackupCommand {
         }
 
         private func show(_ preview: JSON, in namespace: String) {
+            for line in ChangeText.consequences(preview) { say(line) }
             for line in ChangeText.writes(preview, tense: "will be ") { say(line) }
             for name in (preview["barePods"]?.elements ?? []).map({ ChangeText.text($0["name"]) }) {
                 say(

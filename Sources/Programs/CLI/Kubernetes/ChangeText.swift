@@ -63,6 +63,17 @@ enum ChangeText {
         (result["notes"]?.elements ?? []).map { "note: " + text($0) }
     }
 
+    /// The paragraph with which the preview of an undo or a restore begins.
+    static func consequences(_ result: JSON) -> [String] {
+        var all: [String] = (result["consequences"]?.elements ?? []).map { text($0) }
+        let pods: [String] = (result["restarts"]?.elements ?? []).map { "pod/" + text($0["name"]) }
+        if !pods.isEmpty {
+            let rest: String = pods.count > 5 ? " and \(pods.count - 5) more" : ""
+            all.append(pods.prefix(5).joined(separator: ", ") + rest + " will need a restart")
+        }
+        return all.isEmpty ? [] : ["consequences:"] + all.map { "  " + $0 } + [""]
+    }
+
     /// What an undo or a restore writes, and its notes.
     static func writes(_ result: JSON, tense: String) -> [String] {
         let changes: [JSON] = result["items"]?.elements ?? []

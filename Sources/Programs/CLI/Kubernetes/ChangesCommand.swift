@@ -52,7 +52,7 @@ struct ChangesCommand: AsyncParsableCommand {
             if namesNamespaces {
                 row.append(spaces.count > 1 ? "(\(spaces.count))" : spaces.first ?? "-")
             }
-            rows.append(row + [summary(objects, count: action["count"]?.intValue ?? 0)])
+            rows.append(row + [Self.summary(of: action)])
         }
         var out: [String] = [table(rows)]
         if rows.count == 1 {
@@ -65,7 +65,9 @@ struct ChangesCommand: AsyncParsableCommand {
     }
 
     /// Helm's own records are named only if nothing else changed.
-    private func summary(_ objects: [JSON], count: Int64) -> String {
+    static func summary(of action: JSON) -> String {
+        let objects: [JSON] = action["objects"]?.elements ?? []
+        let count: Int64 = action["count"]?.intValue ?? 0
         let own: [JSON] = objects.filter { $0["helmRecord"] != true }
         let listed: [JSON] = own.isEmpty ? objects : own
         var parts: [String] = listed.prefix(Self.objectsShownMax).map { object in
@@ -78,6 +80,6 @@ struct ChangesCommand: AsyncParsableCommand {
         }
         let rest: Int = Int(clamping: count) - (objects.count - listed.count) - parts.count
         if rest > 0 { parts.append("and \(rest) more") }
-        return parts.joined(separator: ", ")
+        return parts.joined(separator: ", ") + (action["program"] == true ? " [program]" : "")
     }
 }

@@ -11,7 +11,8 @@ struct UndoCommand: AsyncParsableCommand {
         discussion: """
             With KIND/NAME, reverts the object's last edit, or restores it; a namespace or a \
             definition comes back with its contents. With --to, puts a namespace or the cluster \
-            back in one commit. With --change, takes back one line of `martlet changes`.
+            back in one commit. With --change, takes back one line of `martlet changes`. \
+            With none of them, lists your last actions and the commands that take them back.
             """)
 
     @Argument(help: ArgumentHelp("The object, such as configmap/settings.", valueName: "kind/name"))
@@ -33,6 +34,9 @@ struct UndoCommand: AsyncParsableCommand {
     @Flag(help: "Also remove the objects that are newer, and allow the loss of their data.")
     var prune: Bool = false
 
+    @Flag(help: "Also take back what programs in pods wrote, apart from leader locks and statuses.")
+    var includePrograms: Bool = false
+
     @Option(help: ArgumentHelp("Leave this out of a rewind; repeatable.", valueName: "kind[/name]"))
     var exclude: [String] = []
 
@@ -51,8 +55,12 @@ struct UndoCommand: AsyncParsableCommand {
     @OptionGroup var output: ChangeOutputOptions
     @OptionGroup var connection: APIConnectionOptions
 
+    private var modes: Int { [!object.isEmpty, to != nil, change != nil].count { $0 } }
+
     func validate() throws {
-        let modes: Int = [!object.isEmpty, to != nil, change != nil].count { $0 }
+        // A script that has lost its argument must not take the list for a success.
+        let flags: [Bool] = [yes, dryRun, prune, restart, noCheck, includePrograms]
+        if modes == 0, !flags.contains(true), toRevision == nil, exclude.isEmpty { return }
         guard modes == 1 else {
             throw ValidationError("give exactly one of KIND/NAME, --to and --change")
         }
@@ -66,9 +74,6 @@ struct UndoCommand: AsyncParsableCommand {
         guard !object.isEmpty else { return }
         let kind: String = try ObjectArgument.query(object)["resource"]?.lowercased() ?? ""
         let isNamespace: Bool = ["ns", "namespace", "namespaces"].contains(kind)
-        guard isNamespace || exclude.isEmpty else {
-            throw ValidationError("--exclude goes with --to, --change or a namespace")
-        }
         let hasData: Bool = ["sts", "statefulset", "pv", "persistentvolume"].contains {
             kind.hasPrefix($0)
         }
@@ -81,6 +86,7 @@ struct UndoCommand: AsyncParsableCommand {
     func run() async throws {
         try await reportingErrors {
             let api = try await APIConnection(connection)
+            guard modes > 0 else { return try await listOwnActions(api) }
             var query: [String: String] = try selection(api)
             let path: String = "/martlet/v1/" + (object.isEmpty ? "rewind" : "undo")
             query["check"] = String(!noCheck)
@@ -108,6 +114,38 @@ struct UndoCommand: AsyncParsableCommand {
             output.print(result) { (yes ? lines(result, tense: "") : []) + ["\(count) written"] }
             try await evict(restarts ?? (restart ? result["restarts"]?.elements ?? [] : []), api)
         }
+    }
+
+    private func listOwnActions(_ api: APIConnection) async throws {
+        var query: [String: String] = ["mine": "true", "since": "0", "limit": "5"]
+        query["namespace"] = allNamespaces ? nil : connection.namespace
+        let result: JSON = try await api.call("GET", "/martlet/v1/changes", query)
+        guard let user: String = result["user"].map({ ChangeText.text($0) }) else {
+            throw CommandError("this server is too old to list your actions; see `martlet changes`")
+        }
+        output.print(result) {
+            let actions: [JSON] = result["items"]?.elements ?? []
+            guard !actions.isEmpty else {
+                return ["no actions of \(user) since \(ChangeText.time(result["since"] ?? .null))"]
+            }
+            return ["the last actions of \(user), newest first; nothing was undone"]
+                + actions.flatMap(Self.paragraph)
+        }
+    }
+
+    private static func paragraph(_ action: JSON) -> [String] {
+        let homes: [String] = (action["objects"]?.elements ?? []).map {
+            ChangeText.text($0["namespace"])
+        }
+        let place: String = Set(homes).subtracting([""]).sorted().joined(separator: ", ")
+        return [
+            "",
+            "\(ChangeText.time(action))  \(ChangeText.text(action["command"]))"
+                + (place.isEmpty ? "" : " in \(place)"),
+            "  " + ChangesCommand.summary(of: action),
+            "  undo: "
+                + Hints.current.martlet("undo --change \(ChangeText.text(action["revision"]))"),
+        ]
     }
 
     /// An eviction respects disruption budgets, and spares a pod that has been replaced meanwhile.
@@ -139,6 +177,7 @@ struct UndoCommand: AsyncParsableCommand {
         query["change"] = change.map { String($0) }
         query["to"] = try to.map(MomentArgument.zoned)
         if prune { query["prune"] = "true" }
+        if includePrograms { query["includePrograms"] = "true" }
         if !exclude.isEmpty { query["exclude"] = exclude.joined(separator: ",") }
         guard change == nil else { return query }
         query["namespace"] = allNamespaces ? nil : api.namespace
@@ -169,6 +208,7 @@ struct UndoCommand: AsyncParsableCommand {
                 out.append(differs ? "what differs is not taken back" : "nothing to undo")
             }
         }
+        if !tense.isEmpty { out += ChangeText.consequences(result) }
         out += ChangeText.writes(result, tense: tense)
         if yes || dryRun, !restart, result["restarts"]?.elements.isEmpty == false {
             out.append("note: --restart evicts such pods as part of an undo")

@@ -7,6 +7,8 @@ package import Settings
 /// Restores a claim or a namespace from a backup into the running cluster. All calls block.
 package final class PartRecovery {
     private let target: PartName
+    /// The parameters that a preview and the commit share.
+    private let query: String
     private let found: FoundPart
     private let swap: VolumeSwap
     /// By saved claim: the name of its new volume and, from the first preview on, its place.
@@ -18,8 +20,11 @@ package final class PartRecovery {
     /// Finds the part in the source, and checks the backups that it is in.
     package init(
         _ part: PartName, as target: PartName, from request: RestoreRequest,
-        into directory: DataDirectory, scratch: PartScratch
+        into directory: DataDirectory, scratch: PartScratch, includesPrograms: Bool
     ) throws {
+        query =
+            "namespace=\(target.namespace)&withoutVolumes=\(request.skipsVolumes)"
+            + "&includePrograms=\(includesPrograms)"
         (self.target, swap) = (target, VolumeSwap(directory))
         do { _ = try swap.call("GET", "/version") } catch {
             throw CommandError("a part is restored into a running cluster: \(error)")
@@ -50,7 +55,7 @@ package final class PartRecovery {
     /// A dry run, in the form of an undo's. The first one settles the nodes.
     package func preview(checks: Bool) throws -> JSON {
         let result: JSON = try swap.send(
-            body, query: "namespace=\(target.namespace)&dryRun=true&check=\(checks)")
+            body, query: query + "&dryRun=true&check=\(checks)")
         for (claim, name) in names where places[claim] == nil {
             guard let node: String = result.path("nodes", claim)?.stringValue else {
                 throw CommandError("the server chose no node for \(claim)")
@@ -97,7 +102,7 @@ package final class PartRecovery {
     package func commit(plan: String?) throws -> JSON {
         try swap.verify()
         return try swap.commit(
-            body, query: "namespace=\(target.namespace)" + (plan.map { "&plan=" + $0 } ?? ""))
+            body, query: query + (plan.map { "&plan=" + $0 } ?? ""))
     }
 
     /// Waits until the pods can start again.

@@ -135,6 +135,8 @@ package struct ClusterFork {
                 $0.type == "Ready" && $0.status == "True"
             }
             json.set(isReady ? "true" : nil, at: "metadata", "annotations", nodeAnnotation)
+            // A simulated node would not keep this up to date.
+            json.set(nil, at: "metadata", "annotations", "martlet.io/volume-directories")
             // Nothing may lead the API server to a real kubelet.
             json.set(nil, at: "status", "daemonEndpoints")
         default: return value

@@ -4,7 +4,7 @@ import Kinds
 import Objects
 import Rewinding
 
-/// What is kept of one write by a person or a pipeline. It holds no values.
+/// What is kept of one write by a person, a pipeline or a program. It holds no values.
 struct ClientWrite: Sendable {
     static let pathsMax: Int = 8
     private static let pathLengthMax: Int = 120
@@ -15,6 +15,7 @@ struct ClientWrite: Sendable {
     let revision: Int64
     let time: WallTime
     let author: JournalEntry.Author
+    let isByProgram: Bool
     let isCreation: Bool
     let isDeletion: Bool
     /// The first fields of an update.
@@ -22,13 +23,17 @@ struct ClientWrite: Sendable {
     let record: HelmRecord?
     let release: String?
 
-    /// Nil if the change only echoes another one.
+    /// Nil if the change is no part of an action.
     init?(_ change: ObjectChange, start: Int64) {
         guard let time = change.time, let author = change.author,
             let object: Object = change.after ?? change.before
         else { return nil }
         let edits: [FieldChange] = change.before == nil || change.after == nil ? [] : change.edits
-        guard !change.isEcho(edits: edits) else { return nil }
+        let nature: WriteNature = change.nature
+        guard nature == .intent || nature == .state, !change.isEmpty(edits: edits) else {
+            return nil
+        }
+        isByProgram = nature == .state
         (subject, self.start, revision) = (change.subject, start, change.revision)
         (self.time, self.author) = (time, author)
         isCreation = change.before == nil
@@ -56,16 +61,26 @@ extension ObjectChange {
         subject.kind.hasSubresource(.status) ? fields.filter { !$0.isStatus } : fields
     }
 
-    /// Whether this is a component's or an operator's reaction, and not something that was asked
-    /// for. `edits` are those of an update.
-    func isEcho(edits: [FieldChange]) -> Bool {
-        let isUpdate: Bool = before != nil && after != nil
-        if author?.isComponent == true { return true }
-        if edits.isEmpty, let before, let after {
-            return !after.differsInHelmOwnership(from: before)
+    /// As the journal has it. An earlier release did not record how a ServiceAccount signed in, so
+    /// there each one counts as a program.
+    var nature: WriteNature {
+        guard let author else {
+            guard let before, let after else { return .intent }
+            return WriteNature.isHeartbeat(from: before, to: after) ? .heartbeat : .intent
         }
-        guard author?.user.hasPrefix("system:serviceaccount:") == true else { return false }
-        return (after ?? before)?.controllerOwner != nil || before?.isBeingDeleted == true
-            || (isUpdate && edits.allSatisfy { $0.path.hasPrefix("metadata.finalizers") })
+        if author.isComponent { return .upkeep }
+        let writer = WriteNature.Writer(author, isInPod: true, applies: false)
+        return author.nature ?? WriteNature(from: before, to: after, by: writer)
+    }
+
+    /// The field manager, if an API client wrote this as state.
+    var program: String? {
+        author?.isComponent == false && nature != .intent ? author?.manager : nil
+    }
+
+    /// Whether it is an update that leaves nothing to take back. `edits` are its own.
+    func isEmpty(edits: [FieldChange]) -> Bool {
+        guard edits.isEmpty, let before, let after else { return false }
+        return !after.differsInHelmOwnership(from: before)
     }
 }

@@ -1,5 +1,6 @@
 import Basics
 import Documents
+import Identity
 import Journal
 import Objects
 import Rewinding
@@ -10,7 +11,10 @@ extension HistoryRequest {
     /// What people and pipelines did, one item for each action, newest first.
     func changes(_ past: Past) async throws(APIError) -> JSON {
         var notes: [JSON] = []
-        _ = try await caller.readableRanges(in: try query.namespace(), past, &notes)
+        let author: String? = try query.flag("mine") ? user.name : nil
+        if author == nil {
+            _ = try await caller.readableRanges(in: try query.namespace(), past, &notes)
+        }
         // Asking for more than is retained is usual here, and the answer has the real start.
         var ignored: [JSON] = []
         let since: Int64 = try await query.resolve("since", default: "1h", past, &ignored)
@@ -27,7 +31,8 @@ extension HistoryRequest {
         while true {
             let hasMore: Bool = try await scan.advance(to: since)
             guard !hasMore || scan.count > goal else { continue }
-            items = try await describe(Action.group(scan.writes), limit: limit + 1, access)
+            let writes = scan.writes.filter { author == nil || $0.author.user == author }
+            items = try await describe(Action.group(writes), limit: limit + 1, access)
             if !hasMore || items.count > limit { break }
             goal = 2 * scan.count
         }
@@ -38,6 +43,7 @@ extension HistoryRequest {
         } else if scan.position > max(since, past.oldest) {
             result["continue"] = .integer(scan.position)
         }
+        result["user"] = author.map(JSON.string)
         result["items"] = .array(items)
         result["notes"] = .array(notes)
         return result
@@ -67,6 +73,7 @@ extension HistoryRequest {
                 "time": .string(first.time.rfc3339Micro), "user": .string(first.author.user),
                 "manager": .string(first.author.manager), "command": .string(action.command),
                 "count": .integer(Int64(count)), "objects": .array(objects),
+                "program": .bool(first.isByProgram),
             ])
         }
         return items

@@ -61,8 +61,11 @@ struct WriteScan {
         var found: [Commit] = []
         let reader = EventReader(past, .key(JournalEntry.key), after: low, wantsPrevious: false)
         while let event: Event = try await reader.next(through: last) {
+            let entry = JournalEntry(event.keyValue.value)
+            // What programs repeat all day must not keep a search from reaching the actions.
+            if entry?.client?.nature == .upkeep { continue }
             bytes += event.keyValue.value.count
-            guard let entry = JournalEntry(event.keyValue.value), let author = entry.client,
+            guard let entry, let author = entry.client,
                 !author.isComponent, client ?? Action.Client(author) == Action.Client(author)
             else { continue }
             // On etcd the entry shares a revision with the first writes.
@@ -88,6 +91,7 @@ struct WriteScan {
             reached = min(
                 commit.end, index + 1 < commits.count ? commits[index + 1].start - 1 : .max)
             while let event: Event = try await reader.next(through: reached) {
+                guard event.keyValue.modRevision >= commit.start else { continue }
                 bytes += event.keyValue.value.count + (event.previous?.value.count ?? 0)
                 if isSpent, !windows.isEmpty { return nil }
                 if let write: ClientWrite = try await write(event, commit) { found.append(write) }
@@ -98,7 +102,7 @@ struct WriteScan {
 
     private func write(_ event: Event, _ commit: Commit) async throws(APIError) -> ClientWrite? {
         let value: KeyValue = event.keyValue
-        guard value.modRevision >= commit.start, let author = commit.entry.author(of: value.key),
+        guard let author = commit.entry.author(of: value.key),
             let name: ObjectName = try await kinds.name(of: value.key, at: value.modRevision),
             name.kind != .lease, namespace.isEmpty || name.home == namespace
         else { return nil }

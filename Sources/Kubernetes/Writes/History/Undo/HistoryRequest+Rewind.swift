@@ -62,6 +62,7 @@ extension HistoryRequest {
         if checks { restarts = await check(commit, outcome, reader) }
         var result: JSON = commit.json(showsSecrets: showsSecrets)
         result["plan"] = .string(outcome.fingerprint)
+        result["consequences"] = .array(outcome.consequences.map(JSON.string))
         result["leftOut"] = .integer(Int64(outcome.remainders.count + reader.omissions.count))
         result["restarts"] = restarts.map(JSON.array)
         return result

@@ -52,6 +52,7 @@ extension HistoryRequest {
             subject = Subject(name, .version, then: version, at: revision, now: now)
             subject.edits = [Subject.Edit(before: version, after: now)]
             subject.editTime = try await past.time(at: revision)
+            subject.movesLock = true
         } else {
             subject = try await editToRevert(now, past)
             if case .version = subject.role {
@@ -69,7 +70,8 @@ extension HistoryRequest {
     {
         let (object, revision) = try await deletedObject(name, past)
         try await caller.require("create", name)
-        let subject = Subject(name, .edit, then: object, at: revision, now: nil)
+        var subject = Subject(name, .edit, then: object, at: revision, now: nil)
+        subject.movesLock = query("toRevision") != nil
         guard [.namespace, .customResourceDefinition].contains(name.kind) else {
             try await requireHome(of: name, past)
             try await reader.add(subject)
@@ -113,27 +115,40 @@ extension HistoryRequest {
         return (object, asked)
     }
 
-    /// The change that `revision` names, or else the last one that an API client made.
+    /// The change that `revision` names, or else the last one that an API client made. What a
+    /// program noted in the metadata or did to a lock counts only if there is no other edit.
     private func editToRevert(_ now: Object, _ past: Past) async throws(APIError) -> Subject {
         let subject = ObjectName(now)
         let asked: Int64? = try await query.retained("revision", past)
         var timeline = Timeline(past, subject, from: asked)
+        var fallback: Subject?
         while let change: ObjectChange = try await timeline.next(), !change.isOldest {
             if let asked, asked != change.revision || change.after == nil {
                 throw .refusal("\(subject) was not updated at revision \(asked)")
             }
             guard let before: Object = change.before, let after: Object = change.after else {
+                if let fallback { return fallback }
                 return try await predecessor(
                     of: now, created: asked == nil ? now : change.after, &timeline)
             }
-            if asked == nil, change.author?.isController == true || change.edits.isEmpty {
+            if asked == nil,
+                change.author?.isController == true || change.nature == .heartbeat
+                    || change.edits.isEmpty
+            {
                 continue
             }
             var result = Subject(subject, .edit, then: before, at: timeline.position, now: now)
             result.edits = [Subject.Edit(before: before, after: after)]
             result.editTime = change.time
-            return result
+            result.movesLock =
+                asked != nil || change.nature == .upkeep || change.revision == now.revision
+            let rest = FieldChange.edits(from: before, to: LeaderLock.copy(from: before, to: after))
+            guard asked == nil, change.nature == .upkeep,
+                rest.allSatisfy({ $0.isStatus || $0.path.hasPrefix("metadata.") })
+            else { return result }
+            fallback = fallback ?? result
         }
+        if let fallback { return fallback }
         let limit: String = try await past.retentionText()
         throw .expired("nothing to undo: no earlier version of \(subject) is retained; \(limit)")
     }

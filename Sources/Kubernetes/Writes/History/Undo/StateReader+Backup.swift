@@ -9,6 +9,7 @@ extension StateReader {
     /// Returns the nodes of the new volumes, by the names of the saved claims.
     func add(_ part: SavedPart) async throws(APIError) -> JSON {
         let restore: PartRestore = part.restore
+        rewind.allowsMissingData = try request.query.flag("withoutVolumes")
         try await requirePlace(for: restore)
         var taken: [Object] = part.objects.filter(restore.takes)
         if restore.isCopy, taken.contains(where: { HelmRecord($0) != nil }) {
@@ -31,10 +32,14 @@ extension StateReader {
         }
         let releases: Set<String> = Set(then.compactMap { HelmRecord($0)?.release })
         for name in names where takes(name) {
-            var subject: Subject = restore.subject(
-                name, then: saved?[name], now: try await object(name, at: past.newest),
-                at: past.newest)
+            let (then, now) = (saved?[name], try await object(name, at: past.newest))
+            var subject: Subject = restore.subject(name, then: then, now: now, at: past.newest)
             guard subject.mayNeedRewind || rewind.newVolumes[name] != nil else { continue }
+            if let now, !subject.edits.isEmpty {
+                subject = restore.subject(
+                    name, then: then, now: now, at: past.newest,
+                    programs: try await likelyPrograms(in: now))
+            }
             if subject.then == nil, let record = subject.now.flatMap({ HelmRecord($0) }) {
                 subject.supersedesRelease = releases.contains(record.release)
             }

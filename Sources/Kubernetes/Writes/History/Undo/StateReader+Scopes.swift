@@ -1,6 +1,7 @@
 import Basics
 import Documents
 import Identity
+import Journal
 import Kinds
 import Objects
 import Pipeline
@@ -13,6 +14,7 @@ extension StateReader {
     /// A namespace with its contents or, for an empty name, the cluster.
     func add(namespace: String, at base: Int64) async throws(APIError) {
         let home = ObjectName(.namespace, namespace: "", name: namespace)
+        rewound = namespace
         if !namespace.isEmpty {
             guard try await past.value(home.key, at: base) != nil else {
                 throw try await past.absent(home, at: base)
@@ -173,9 +175,18 @@ extension StateReader {
 
     /// The writes of one action, and what went with the objects that it deleted.
     func add(_ action: Action) async throws(APIError) {
-        let groups: [[ClientWrite]] = action.writesByObject
-        for writes in groups {
-            try await access.require(writes[0].subject, at: writes[0].start - 1)
+        var groups: [[ClientWrite]] = []
+        for writes in action.writesByObject {
+            let first: ClientWrite = writes[0]
+            // A volume that an undo wrote for its claim follows that claim again.
+            if first.subject.kind == .persistentVolume,
+                first.author.manager == HistoryRequest.undoManager,
+                try await access.reach(first.subject) == nil
+            {
+                continue
+            }
+            try await access.require(first.subject, at: first.start - 1)
+            groups.append(writes)
         }
         try await requireLatestOfItsReleases(action)
         func isContainer(_ name: ObjectName) -> Bool {
@@ -210,7 +221,9 @@ extension StateReader {
             subject.edits = [Subject.Edit(before: then, after: end)]
         } else if subject.then == nil, let end, let now = subject.now, now.uid == end.uid {
             // Each run of Helm edits the record before its own.
-            if HelmRecord(now) == nil { try await readEdits(of: &subject, since: end) }
+            if HelmRecord(now) == nil {
+                try await readEdits(of: &subject, after: end.revision, ofPrograms: true)
+            }
         } else if subject.then != nil, subject.now != nil {
             for write in writes.reversed() {
                 guard let before: Object = try await object(name, at: write.start - 1),
@@ -219,6 +232,7 @@ extension StateReader {
                 subject.edits.append(Subject.Edit(before: before, after: after))
             }
         }
+        if let end, !writes[0].isByProgram { try await readLaterState(of: &subject, since: end) }
         try await add(subject)
         return subject
     }

@@ -18,6 +18,11 @@ final class StateReader {
     let past: Past
     let access: ReadAccess
     let kinds: PastKinds
+    let removals: Removals
+    /// Whether what programs wrote is taken back too, apart from locks and statuses.
+    let includesPrograms: Bool
+    /// The namespace that goes back to a time; empty for the cluster, and nil in any other undo.
+    var rewound: String?
     var rewind: Rewind = Rewind()
     /// In a restore: the backup's objects, which stand for every earlier revision.
     var saved: [ObjectName: Object]?
@@ -29,12 +34,13 @@ final class StateReader {
     private var seen: Set<ObjectName> = []
     private var unreadable: Set<ObjectName> = []
     private var steps: Int = 0
-    private var budget: SizeBudget = .undo
+    var budget: SizeBudget = .undo
     private var surroundings: Surroundings = Surroundings()
 
     init(_ request: HistoryRequest, _ past: Past) throws(APIError) {
         (self.request, self.past) = (request, past)
         (access, kinds) = (ReadAccess(request, past), PastKinds(past))
+        (removals, includesPrograms) = (Removals(past), try request.query.flag("includePrograms"))
         rewind.prunes = try request.query.flag("prune")
         rewind.excluded = try request.query.exclusions()
     }
@@ -60,7 +66,7 @@ final class StateReader {
         return try await past.object(name, at: revision)
     }
 
-    private func step() throws(APIError) {
+    func step() throws(APIError) {
         steps += 1
         guard steps > Self.stepsMax else { return }
         throw .tooLarge(
@@ -101,50 +107,23 @@ final class StateReader {
     private func readState(_ name: ObjectName, at base: Int64) async throws(APIError) {
         var subject: Subject = try await self.subject(name, .state, at: base)
         guard subject.mayNeedRewind else { return }
-        if let then = subject.then, then.uid == subject.now?.uid, !rewind.excludes(name) {
-            try await readEdits(of: &subject, since: then)
+        if let then = subject.then, let now = subject.now, !rewind.excludes(name) {
+            if then.uid == now.uid {
+                try await readEdits(of: &subject, after: then.revision)
+            } else {
+                try await readEditsAmongPrograms(of: &subject, upTo: nil)
+            }
         } else if subject.then == nil, let record = subject.now.flatMap({ HelmRecord($0) }) {
             subject.supersedesRelease = try await past.count(.prefix(record.stem.key), at: base) > 0
         }
         try await add(subject)
     }
 
-    /// The edits of API clients. Those with no other edit between them count as one.
-    func readEdits(of subject: inout Subject, since then: Object) async throws(APIError) {
-        var timeline = Timeline(past, subject.name)
-        var joins: Bool = false
-        var charged: SizeBudget = budget
-        while let change: ObjectChange = try await timeline.next(), change.revision > then.revision,
-            let before: Object = change.before, let after: Object = change.after
-        {
-            try step()
-            let edits: [FieldChange] = change.edits
-            if !change.isEcho(edits: edits) {
-                subject.editTime = change.time
-                if joins {
-                    subject.edits[subject.edits.count - 1].before = before
-                } else {
-                    try Self.hold(after, in: &charged)
-                    subject.edits.append(Subject.Edit(before: before, after: after))
-                }
-                joins = true
-            } else if !edits.isEmpty {
-                joins = false
-            }
-            if before.revision <= then.revision { break }
-        }
-    }
-
     func add(_ given: Subject) async throws(APIError) {
         var subject: Subject = given
         seen.insert(subject.name)
-        if let now: Object = subject.now, now.uid != subject.then?.uid,
-            let value: KeyValue = try await past.value(now.key, at: past.newest)
-        {
-            var creation = ObjectChange(subject: subject.name, revision: value.createRevision)
-            try await past.attribute(&creation)
-            subject.isByComponent = creation.author?.isComponent == true
-            subject.editTime = subject.editTime ?? now.creationTimestamp
+        if let now: Object = subject.now, now.uid != subject.then?.uid {
+            try await readCreator(of: &subject, now)
         }
         var isOnlyNamed: Bool = rewind.excludes(subject.name)
         if case .state = subject.role, subject.then == nil,
@@ -176,7 +155,7 @@ final class StateReader {
         return outline
     }
 
-    private static func hold(_ object: Object, in budget: inout SizeBudget) throws(APIError) {
+    static func hold(_ object: Object, in budget: inout SizeBudget) throws(APIError) {
         budget.charge(object.json)
         guard budget.isSpent else { return }
         throw .tooLarge(
@@ -189,7 +168,7 @@ final class StateReader {
 
     /// Call it once, when all subjects have been added.
     func decide() async throws(APIError) -> Outcome {
-        try await readLastVersions()
+        try await readEndings()
         try await presentSubjects()
         rewind.isOneCommit = past.store.commitsWhole
         var outcome: Outcome = try await answer(rewind)
@@ -202,7 +181,13 @@ final class StateReader {
             try await access.require(ObjectName(object), at: past.newest)
         }
         try await requireNewestData(in: outcome)
-        return outcome
+        guard let loss: Outcome.Remainder = outcome.losses.first else { return outcome }
+        let wayOut: String =
+            saved == nil
+            ? "--exclude pvc/\(loss.name.name) goes on without that claim"
+            : "--without-volumes restores the objects alone"
+        let sentences: [String] = request.wording.sentences(Array(outcome.losses.prefix(10)))
+        throw .refusal(sentences.joined(separator: "; ") + "; nothing was changed, and " + wayOut)
     }
 
     private func answer(_ rewind: Rewind) async throws(APIError) -> Outcome {
@@ -233,6 +218,13 @@ final class StateReader {
             if let saved, revision != nil { return .objects(saved[name].map { [$0] } ?? []) }
             let found: Object? = try await object(name, at: revision ?? past.newest)
             return .objects(found.map { [$0] } ?? [])
+        case .removed(let name):
+            let base: Int64 = saved == nil ? rewind.subjects.map(\.revision).min() ?? 0 : 0
+            guard let end = try await removals.of(name.key, after: base).last?.end else {
+                return .objects([])
+            }
+            var timeline = Timeline(past, name, from: end, deletions: [end])
+            return .objects(try await timeline.next()?.before.map { [$0] } ?? [])
         case .list(let kind, let namespace):
             return .objects(try await past.objects(kind, in: namespace))
         case .dependents(let owners, let namespace):
@@ -270,7 +262,7 @@ final class StateReader {
         return found
     }
 
-    /// Puts each live custom resource into one version of the definition that it will have.
+    /// Puts each custom resource into one version of the definition that it will have.
     private func presentSubjects() async throws(APIError) {
         var first: Rewind = rewind
         first.subjects.removeAll { $0.name.kind != .customResourceDefinition || $0.then == nil }
@@ -278,37 +270,20 @@ final class StateReader {
         for index in rewind.subjects.indices {
             var subject: Subject = rewind.subjects[index]
             guard subject.name.kind.custom != nil, !rewind.excludes(subject.name),
-                let then: Object = subject.then, let now: Object = subject.now
+                let then: Object = subject.then, let newest: Object = subject.now ?? subject.last
             else { continue }
-            let kind: ResourceKind = definitions.kind(of: now)
+            let kind: ResourceKind = definitions.kind(of: newest)
             subject.then = try await then.presented(as: kind)
-            subject.now = try await now.presented(as: kind)
-            for (place, edit) in subject.edits.enumerated() {
-                let before: Object = try await edit.before.presented(as: kind)
-                let after: Object = try await edit.after.presented(as: kind)
-                subject.edits[place] = Subject.Edit(before: before, after: after)
+            subject.now = try await subject.now?.presented(as: kind)
+            subject.last = try await subject.last?.presented(as: kind)
+            for list in [\Subject.edits, \Subject.programEdits] {
+                for (place, edit) in subject[keyPath: list].enumerated() {
+                    let before: Object = try await edit.before.presented(as: kind)
+                    let after: Object = try await edit.after.presented(as: kind)
+                    subject[keyPath: list][place] = Subject.Edit(before: before, after: after)
+                }
             }
             rewind.subjects[index] = subject
-        }
-    }
-
-    private func readLastVersions() async throws(APIError) {
-        let open: [Int] = rewind.subjects.indices.filter { rewind.subjects[$0].needsLastVersion }
-        guard let start: Int64 = open.map({ rewind.subjects[$0].revision }).min() else { return }
-        let places: [Bytes: Int] = Dictionary(open.map { (rewind.subjects[$0].name.key, $0) }) {
-            $1
-        }
-        try await past.deletions(in: .prefix(Bytes("/registry/".utf8)), after: start) {
-            event throws(APIError) in
-            guard let index: Int = places[event.keyValue.key],
-                let then: Object = rewind.subjects[index].then,
-                // Deleting a damaged object and rewinding is the way to repair it.
-                let last: Object = try? Past.decode(event.previous, then.kind),
-                last.uid == then.uid,
-                // Deleting a pod ends its containers, which does not mean that it was done.
-                last.kind != .pod || (last.deletionGracePeriodSeconds == nil)
-            else { return }
-            rewind.subjects[index].last = last
         }
     }
 }

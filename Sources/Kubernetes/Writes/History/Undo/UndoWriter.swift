@@ -128,7 +128,7 @@ struct UndoWriter {
 
     private func makeCommit(isDryRun: Bool) -> StagedCommit {
         let commit = StagedCommit(request, manager: HistoryRequest.undoManager, isDryRun: isDryRun)
-        commit.ownKeys = keys
+        (commit.ownKeys, commit.entailed) = (keys, outcome.entailed)
         commit.session.admissionOverrides = overrides
         return commit
     }
@@ -174,6 +174,8 @@ struct UndoWriter {
         case .revive(let new, let old): return try await commit.revive(new, over: old)
         case .replace(let new, let old): try await put(new, over: old, replaces: true, in: commit)
         case .update(let new, let old): try await put(new, over: old, replaces: false, in: commit)
+        case .create(let new) where outcome.withStatus.contains(ObjectName(new)):
+            try await commit.add(withStatus: new)
         case .create(let new): try await put(new, over: nil, replaces: false, in: commit)
         }
     }

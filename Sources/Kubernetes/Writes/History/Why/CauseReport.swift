@@ -1,6 +1,7 @@
 import Basics
 import Diagnosis
 import Documents
+import Identity
 import Journal
 import Kinds
 import Objects
@@ -15,11 +16,15 @@ final class CauseReport {
     private static let objectsShownMax: Int = 8
     /// Others depend on these, and people edit them by deleting them and creating them again.
     private static let neededKinds: [ResourceKind] = [.configMap, .secret, .service]
+    /// An application is made of these. Removing a broken one does not make it work.
+    private static let applicationKinds: [ResourceKind] =
+        neededKinds + CauseSearch.workloadKinds + [.ingress, .persistentVolumeClaim]
     private static let replacementSecondsMax: Int64 = 600
 
     private let request: HistoryRequest
     private let readable: ReadablePast
     private let view: DiagnosisView
+    private let revision: Int64
     private let isForObject: Bool
     private var scan: WriteScan
     private var depths: ArraySlice<Int>
@@ -29,12 +34,15 @@ final class CauseReport {
     private var actions: [Int64: Action] = [:]
     private var partlyHidden: Set<Int64> = []
     private var undos: [Int64: Result<Outcome, APIError>] = [:]
+    /// By revision and namespace, the findings that the objects alone gave.
+    private var earlier: [Int64: [String: [Finding]]] = [:]
 
     init(
         _ request: HistoryRequest, _ readable: ReadablePast, _ view: DiagnosisView,
         at revision: Int64, _ scope: FindingScope
     ) {
         (self.request, self.readable, self.view) = (request, readable, view)
+        self.revision = revision
         if case .object = scope { isForObject = true } else { isForObject = false }
         depths = Self.depths.dropLast(isForObject ? 0 : 1)
         scan = WriteScan(readable.past, from: revision)
@@ -150,6 +158,12 @@ final class CauseReport {
                 shown.map {
                     MergePatch.apply(["operation": "replaced"], to: HistoryRequest.summary($0))
                 })
+            var note = try await missingRight("update", first.subject)
+            if note == nil { note = try await earlierFault(of: finding, before: suspect) }
+            if let note {
+                json["note"] = .string(note)
+                return json
+            }
             json["toRevision"] = .integer(suspect.before)
             json["undo"] = .string(
                 "martlet undo \(id) -n \(id.namespace) --to-revision \(suspect.before)" + flags)
@@ -157,8 +171,9 @@ final class CauseReport {
         }
         var note = Self.futility(ofUndoing: culprits.map { $0[0] }, finding, isCertain: isCertain)
         if note == nil {
-            note = try await obstacle(toUndoing: action, culprits.map { $0[0].subject })
+            note = try await obstacle(toUndoing: action, culprits.map { $0[0].subject }, finding)
         }
+        if note == nil { note = try await earlierFault(of: finding, before: suspect) }
         if let note {
             json["note"] = .string(note)
             return json
@@ -188,7 +203,8 @@ final class CauseReport {
     }
 
     /// Why `martlet undo --change` would not put these objects back; nil if it would.
-    private func obstacle(toUndoing action: Action, _ names: [ObjectName]) async throws(APIError)
+    private func obstacle(toUndoing action: Action, _ names: [ObjectName], _ finding: Finding)
+        async throws(APIError)
         -> String?
     {
         let number = action.first.start
@@ -206,8 +222,86 @@ final class CauseReport {
             if let left = outcome.remainders.first(where: { unwritten.contains($0.name) }) {
                 return "in an undo, \(left.name) \(left.text)"
             }
-            return unwritten.count < names.count ? nil : "an undo finds nothing to take back"
+            guard unwritten.count < names.count else { return "an undo finds nothing to take back" }
+            if let note = Self.removal(by: outcome, of: action, finding) { return note }
+            return try await missingRight(for: outcome)
         }
+    }
+
+    /// A note if the change installed what is broken. Before a Helm upgrade there was a release.
+    private static func removal(by outcome: Outcome, of action: Action, _ finding: Finding)
+        -> String?
+    {
+        guard case .delete? = outcome.write(to: ObjectName(finding.object)),
+            action.record?.version ?? 1 == 1
+        else { return nil }
+        for case .delete(let object) in outcome.writes
+        where applicationKinds.contains(object.kind) || object.kind.custom != nil {
+            return "\(finding.object) has been broken since the change created it, and an undo "
+                + "would only remove what that installed; correct it instead"
+        }
+        return nil
+    }
+
+    private func missingRight(for outcome: Outcome) async throws(APIError) -> String? {
+        for write in outcome.writes where !outcome.entailed.contains(ObjectName(write.object)) {
+            let verbs: [String] =
+                switch write {
+                case .create: ["create"]
+                case .update: ["update"]
+                case .revive: ["create", "update"]
+                case .replace: ["delete", "create"]
+                case .delete: ["delete"]
+                }
+            for verb in verbs {
+                if let note = try await missingRight(verb, ObjectName(write.object)) { return note }
+            }
+        }
+        return nil
+    }
+
+    private func missingRight(_ verb: String, _ name: ObjectName) async throws(APIError) -> String?
+    {
+        for one in verb == "update" ? [verb, "patch"] : [verb]
+        where try await request.caller.may(name.access(one)) {
+            return nil
+        }
+        return "to undo it, you need permission to \(verb) \(name.kind.qualifiedPlural)"
+    }
+
+    /// A note if the change only replaced another fault of the object, which an undo brings back.
+    private func earlierFault(of finding: Finding, before suspect: Suspect) async throws(APIError)
+        -> String?
+    {
+        let id = finding.object
+        var faults = try await staticFindings(in: id.namespace, at: suspect.before)
+        faults += try await search?.failures(of: id, before: suspect) ?? []
+        for fault in faults where fault.object == id && fault.id != finding.id {
+            // One that is still there is a finding of its own, and a later change may have ended it.
+            if try await staticFindings(in: id.namespace, at: revision).contains(where: {
+                $0.id == fault.id
+            }) {
+                continue
+            }
+            let isMended = scan.writes.contains { write in
+                write.start > suspect.after && fault.sources.contains(ObjectID(write.subject))
+                    && (write.paths.isEmpty || write.paths.contains { !$0.hasPrefix("metadata") })
+            }
+            if !isMended { return "it did not work before the change either: \(fault.message)" }
+        }
+        return nil
+    }
+
+    private func staticFindings(in namespace: String, at revision: Int64) async throws(APIError)
+        -> [Finding]
+    {
+        if let known = earlier[revision]?[namespace] { return known }
+        let time = try await readable.past.time(at: revision) ?? view.now
+        var loader = ViewLoader(readable, at: revision, now: time)
+        try await loader.load(namespace, pods: nil, without: [.pod, .event, .node])
+        let found = try await offThePool { [view = loader.view] in findings(view) }
+        earlier[revision, default: [:]][namespace] = found
+        return found
     }
 
     private func decideUndo(of action: Action) async -> Result<Outcome, APIError> {

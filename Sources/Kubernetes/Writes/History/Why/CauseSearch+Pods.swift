@@ -48,6 +48,15 @@ extension CauseSearch {
         return candidates.first.map(Verdict.likely) ?? .unprompted
     }
 
+    /// How the pods of a workload failed just before the change.
+    func failures(of id: ObjectID, before suspect: Suspect) async throws(APIError) -> [Finding] {
+        guard Self.workloadKinds.contains(id.kind),
+            let state = try await state(of: id, at: suspect.before)
+        else { return [] }
+        return findings(DiagnosisView(complete: state.objects, now: suspect.time)).flattened
+            .filter { PodFailure($0) != nil }
+    }
+
     private func part(of suspect: Suspect, behind failure: PodFailure) async throws(APIError)
         -> Suspect?
     {

@@ -30,8 +30,10 @@ struct ViewLoader {
 
     /// Loads a namespace with the cluster-wide objects or, for an empty name, everything.
     /// - Parameter pods: all of that scope at the revision, if the cache has given them.
-    mutating func load(_ namespace: String, pods: [CachedObject]?) async throws(APIError) {
-        let served = Set(Kinds.all.map { ObjectID($0).kind })
+    mutating func load(
+        _ namespace: String, pods: [CachedObject]?, without omitted: [ResourceKind] = []
+    ) async throws(APIError) {
+        let served = Set(Kinds.all.map { ObjectID($0).kind }).subtracting(omitted)
         for kind in DiagnosisView.kinds where served.contains(kind) {
             let (whole, own) = (ObjectID(kind), ObjectID(kind, namespace))
             if Self.sharedKinds.contains(kind), try await readable.mayRead(whole, at: revision) {

@@ -14,6 +14,9 @@ package struct RewoundReleases {
                 continue
             }
             if rewind.excludes(subject.name) { excluded.append(record.release) }
+            let isByProgram =
+                subject.decidingProgram != nil || !subject.programs.isEmpty && subject.edits.isEmpty
+            if subject.isState, isByProgram { continue }
             let isNewRelease = subject.isState && subject.then == nil && !subject.supersedesRelease
             let isSame =
                 subject.then?.uid == subject.now?.uid

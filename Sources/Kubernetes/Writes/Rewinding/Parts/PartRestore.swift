@@ -1,4 +1,5 @@
 import Documents
+import FieldManagement
 import Kinds
 package import Objects
 import Views
@@ -63,10 +64,12 @@ package struct PartRestore: Sendable {
     }
 
     /// `then` is already renamed. A backup does not tell who changed what since, so the whole
-    /// difference goes back, but for the objects that controllers keep.
-    package func subject(_ name: ObjectName, then: Object?, now: Object?, at revision: Int64)
-        -> Subject
-    {
+    /// difference goes back, but for the objects that controllers keep and the fields that the
+    /// managers in `programs` own now.
+    package func subject(
+        _ name: ObjectName, then: Object?, now: Object?, at revision: Int64,
+        programs: Set<String> = []
+    ) -> Subject {
         let role: Subject.Role = source.kind == .namespace ? .state : .version
         var subject = Subject(name, role, then: then, at: revision, now: now)
         guard var before: Object = then, let now, !Self.isKeptByController(now) else {
@@ -74,6 +77,12 @@ package struct PartRestore: Sendable {
         }
         if now.kind == .deployment {
             before.setAnnotation(Self.revisionKey, now.annotation(Self.revisionKey))
+        }
+        for program in programs.sorted() {
+            let json: JSON = Ownership.adopting(before, from: now) { $0 == program }
+            guard !FieldChange.between(before.json, json).isEmpty else { continue }
+            before.json = json
+            subject.programs.insert(program)
         }
         subject.edits = [Subject.Edit(before: before, after: now)]
         return subject

@@ -161,7 +161,9 @@ public final class NodeAgent: Sendable {
     }
 
     /// Replaces `Configuration.volumeTrashSeconds`.
-    package func setVolumeTrash(seconds: UInt64) { reclaimer.setRetention(seconds: seconds) }
+    package func setVolumeTrash(seconds: UInt64, followsHistory: Bool) {
+        reclaimer.setRetention(seconds: seconds, followsHistory: followsHistory)
+    }
 
     /// Sets a further condition of the Node, or removes it. Only a change causes a write.
     package func setCondition(_ type: String, to condition: CoreV1.NodeCondition?) {
