@@ -94,7 +94,7 @@ class OnAnyStore(HistoryTools):
         self.kubectl("delete ns shop")
         self.refused("undo secret/key -n shop --yes", "namespace/shop was deleted too")
         out = self.martlet("undo namespace/shop --yes").out
-        self.assertIn("data of a deleted volume cannot be restored", out)
+        self.assertIn("disk comes back unbound: it had no volume", out)
         self.assertNotIn("earlier", out)
         self.assertEqual(self.get("-n shop secret key")["data"], {"k": "dg=="})
         self.assertEqual(self.get("-n shop svc web")["spec"]["clusterIP"], address)

@@ -54,7 +54,7 @@ class RewindTools(HistoryTools):
 
     def values(self, namespace):
         return {one["metadata"]["name"]: one["data"]["a"]
-                for one in self.get(f"-n {namespace} cm")["items"] if "a" in one["data"]}
+                for one in self.get(f"-n {namespace} cm")["items"] if "a" in one.get("data", {})}
 
     def last_change(self, namespace):
         return self.items(f"changes -n {namespace}")[0]

@@ -82,6 +82,15 @@ struct ProgramTests {
         #expect(outcome.consequences.first?.contains("goes back to a") == true)
     }
 
+    @Test func `An editor's rewind leaves a set's revisions to its controller`() throws {
+        let set = try database()
+        let part = try make(.controllerRevision, "db-1", "{revision: 1, data: {a: b}}", owner: set)
+        let all = ObjectName(.controllerRevision, namespace: "shop", name: "")
+        let outcome = try decide(
+            then: [set, part], now: [], denying: [.permission(verb: "create", all)])
+        #expect(outcome.summary == ["create db"] && outcome.remainders.isEmpty)
+    }
+
     @Test func `An editor gets the claim's own volume and no other`() throws {
         let (claim, volume) = try storage("data")
         let denied: [Surroundings.Question] = [

@@ -131,7 +131,7 @@ extension Rewinder {
     private func returnDependent(_ subject: Subject) {
         let name: ObjectName = subject.name
         guard !rewind.excludes(name) else { return outcome.leaveOut(name, "it is excluded") }
-        guard !subject.isDependent || may("create", name) else {
+        guard may("create", name) else {
             guard !Self.routineKinds.contains(name.kind) else { return }
             if subject.now == nil { lose(subject.then, "you may not create the claim") }
             return outcome.leaveOut(name, "it went with its owner, and you may not create it")

@@ -33,7 +33,9 @@ extension Rewinder {
                 return nil
             }
             reason = obstacle(toReturning: latest, exists: now != nil, to: claim)
-            if reason == nil { reserve(latest, over: now, for: claim) }
+            // The last version may carry the hold of a move that came later.
+            let isSame: Bool = now == nil && then.map(Self.policy) == Self.policy(latest)
+            if reason == nil { reserve(isSame ? then ?? latest : latest, over: now, for: claim) }
         }
         if reason != nil { claim.asClaim.spec.volumeName = "" }
         return reason
