@@ -310,6 +310,9 @@ def lived_in(hosts: int = 1, is_aged: bool = False, patience: float = 120,
         raise
     finally:
         for host in site.lan.machines:
+            if host.process and host.process.poll() is None:
+                # Ctrl-C also ends the holder of the namespaces, but the service is still in them.
+                host.pid = host.process.pid
             host.power_off()
             host.holder.kill()
             host.holder.wait()
