@@ -81,6 +81,17 @@ class SelectionTests(unittest.TestCase):
         self.assertEqual((order[0], set(order[1:count + 1])), ("test_clock", jobs_of("ingress")))
         self.assertIn(order[count + 1], jobs_of("backups"))
 
+    def test_a_later_change_of_a_common_helper_hides_nothing(self):
+        earlier = [[CHANGES["agent"]], [CHANGES["backups"]], ["Tests/EndToEnd/test_history.py"]]
+        for turn in range(6):
+            self.assertLess({"test_history", *jobs_of("agent")},
+                            played(budgeted([["Tests/EndToEnd/cluster.py"], *earlier], turn)))
+
+    def test_a_file_that_a_module_runs_picks_it(self):
+        for path, name in (("node_driver.py", "test_drivers"),
+                           ("clients/fake_cri.py", "test_other_runtimes")):
+            self.assertIn(name, optional(budgeted([["Tests/EndToEnd/" + path]]))[:priority.FEW])
+
     def test_only_a_change_of_a_tool_picks_its_tests(self):
         self.assertEqual(optional(budgeted([["tools/check"]]))[0], "test_loop")
         for name in "test_loop", "test_checks", "test_budget", "test_bench_real", "test_drill":
@@ -186,6 +197,16 @@ class RunTests(unittest.TestCase):
         self.assertIn("skipped: outside the budget: late", lines)
         self.assertEqual(lines[-1], "1 passed, 2 failed, 7 skipped")
         self.assertEqual((self.folder / "runs").read_text(), "once\n")
+
+    def test_a_job_ends_when_the_run_is_killed(self):
+        script = ("import sys\nfrom testing import jobs, running, schedule\n"
+                  "running.run(schedule.Schedule([jobs.Job('one', sys.argv[1:])], 1), print)")
+        with subprocess.Popen(
+                [sys.executable, "-c", script, "sh", "-c", 'echo $$ >"$TMPDIR/pid"; exec sleep 99'],
+                cwd=ROOT / "tools", env=os.environ | {"TMPDIR": str(self.folder)}) as process:
+            pid = wait_for("the job", lambda: (self.folder / "pid").read_text().strip())
+            process.kill()
+        wait_for("the job's end", lambda: is_gone(pid))
 
     def test_an_exit_code_outweighs_the_counts(self):
         told = "5 passed, 0 failed, 1 skipped\n"

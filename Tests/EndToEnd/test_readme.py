@@ -137,7 +137,7 @@ IN_SENTENCES = {
     "martlet backup": "docs/runbooks/restore-cluster.md",
     "martlet config": "Tests/EndToEnd/test_settings.py",
     "tools/up --optimized": "Tests/EndToEnd/test_packages.py",
-    "tools/package": "Tests/EndToEnd/test_tarball.py",
+    "tools/package": "Tests/EndToEnd/packaged.py",
     "tools/up": "test_0_up",
     "tools/up --help": "test_1_flags",
     "martlet up": "test_0_up",

@@ -34,13 +34,14 @@ class Campaign:
     sizes: dict[Length, str]
     needs: Needs = "clients"
     runs_alone: bool = False
+    usual_first: int = 1
 
     @property
     def is_seeded(self) -> bool:
         return "{first}" in self.command or "{seeds}" in self.command
 
-    def job(self, length: Length, host: Host, first: int = 1) -> Job:
-        size = self.sizes[length]
+    def job(self, length: Length, host: Host, first: int | None = None) -> Job:
+        size, first = self.sizes[length], first or self.usual_first
         seeds = range(first, first + int(size)) if "{seeds}" in self.command else []
         line = self.command.replace("{size}", size).format(
             first=first, seeds=" ".join(map(str, seeds)), bin=shlex.quote(host.programs),
@@ -70,6 +71,8 @@ CAMPAIGNS: list[Campaign] = [
              {"short": "4", "all": "12", "long": "12"}, "programs", runs_alone=True),
     Campaign("operator drill", "tools/drill --jobs 4 --seed {seeds}", {"all": "1", "long": "40"},
              "root"),
+    Campaign("undo beside applications", "tools/lived-in --campaign undo --seed {first}",
+             {"all": "", "long": ""}, "root", usual_first=9),
     Campaign("swap from etcd", "tools/swap-campaign --seed {seeds}", {"all": "1", "long": "50"}),
     Campaign("etcdctl against etcd", "tools/etcd-compare {size}",
              {"all": "--no-checks --etcdctl {etcd}/etcdctl", "long": ""}),

@@ -1,5 +1,6 @@
 """The end-to-end modules as jobs, from what can be known without importing them."""
 
+import functools
 import re
 import sys
 from pathlib import Path
@@ -31,8 +32,22 @@ def job(name: str, part: str = "") -> Job:
                runs_alone=bool(re.search(r"(?m)^RUN_ALONE\b.*= True", source)))
 
 
+@functools.cache
+def helpers(path: Path) -> set[Path]:
+    """The files beside the modules that this one imports, or names in a string."""
+    if path.suffix != ".py":
+        return set()
+    source = path.read_text()
+    named = {f"{one}.py" for one in re.findall(r"(?m)^ *(?:from|import) (\w+)", source)}
+    named |= {one + suffix for one in re.findall(r'["/](\w+[_.][\w.]+)"', source)
+              for suffix in ("", ".py") if not one.startswith("test_") and len(one) < 100}
+    return {folder / one for folder in (FOLDER, FOLDER / "clients") for one in named
+            if (folder / one).is_file()}
+
+
 def files(name: str) -> tuple[str, ...]:
-    """The module's own file, and the helpers that it imports."""
-    imported = re.findall(r"(?m)^(?:from|import) (\w+)", (FOLDER / f"{name}.py").read_text())
-    return tuple(f"Tests/EndToEnd/{one}.py" for one in (name, *imported)
-                 if (FOLDER / f"{one}.py").exists())
+    """The module's own file, its helpers, and theirs."""
+    found = {FOLDER / f"{name}.py"}
+    while more := {helper for path in found for helper in helpers(path)} - found:
+        found |= more
+    return tuple(sorted(str(path.relative_to(ROOT)) for path in found))

@@ -3,8 +3,12 @@
 from collections.abc import Mapping, Sequence
 from dataclasses import dataclass
 
-# Changes before the newest get at most this part of the time, so that the rotation goes on.
-CHANGES_SHARE = 2 / 3
+# Older changes get this part of the time that the newest leaves, so that the rotation goes on.
+OLDER_SHARE = 3 / 4
+# A path that so few jobs cover is one of their own files.
+FEW = 3
+# A path that more than this part of the jobs cover says nothing about which to choose.
+MANY = 1 / 3
 # The golden ratio's part of 2**32. Steps of it spread evenly around a ring, however few they are.
 STEP = 2654435769
 
@@ -27,19 +31,24 @@ def rotation(names: Sequence[str], turn: int) -> list[str]:
 
 def order(candidates: Mapping[str, Candidate], changes: Sequence[Sequence[str]], turn: int,
           seconds: float) -> list[str]:
-    """Returns every name once: first those that cover the changes, which are lists of paths with
-    the newest first, and then the rotation. Within a change, a path that few jobs cover comes
-    before one that many do. `seconds` is the time that there is for all of them."""
+    """Returns every name once: those that cover the newest change, those whose own files older
+    changes touched, those that cover the rest of these, and then the rotation. `changes` are lists
+    of paths, newest first, and `seconds` is the time that there is for all candidates."""
     ring = rotation(list(candidates), turn)
-    chosen: list[str] = []
-    left = CHANGES_SHARE * seconds
-    for paths in changes:
-        is_newest = not chosen
-        groups = [[name for name in ring if path.startswith(candidates[name].prefixes)]
-                  for path in sorted(paths)]
-        for group in sorted(groups, key=len):
-            for name in group:
-                if name not in chosen and (is_newest or candidates[name].seconds <= left):
-                    chosen.append(name)
-                    left -= candidates[name].seconds
+
+    def groups(paths: Sequence[str]) -> list[list[str]]:
+        found = ([name for name in ring if path.startswith(candidates[name].prefixes)]
+                 for path in sorted(paths))
+        return sorted((group for group in found if 0 < len(group) <= max(FEW, MANY * len(ring))),
+                      key=len)
+
+    newest, *older = [found for paths in changes if (found := groups(paths))] or [[]]
+    chosen = list(dict.fromkeys(name for group in newest for name in group))
+    left = OLDER_SHARE * (seconds - sum(candidates[name].seconds for name in chosen))
+    for group in sorted((group for found in older for group in found),
+                        key=lambda group: len(group) > FEW):
+        for name in group:
+            if name not in chosen and candidates[name].seconds <= left:
+                chosen.append(name)
+                left -= candidates[name].seconds
     return chosen + [name for name in ring if name not in chosen]

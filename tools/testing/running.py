@@ -16,6 +16,8 @@ from testing.schedule import Schedule
 
 # The time that an interrupted job gets to remove its files.
 GRACE_SECONDS = 5
+# A job and its namespaces end even if the run is killed outright.
+WITH_PARENT = ("setpriv", "--pdeathsig", "KILL")
 # Where Linux shares the processors among sessions, a nice value counts only within a session.
 LOW_PRIORITY = (
     "sh", "-c", '(echo 19 >/proc/self/autogroup) 2>/dev/null; exec nice -n 19 "$@"', "-")
@@ -40,7 +42,7 @@ class Child:
         (self.folder / "report").touch()
         with open(self.folder / "output", "w") as log:
             self.process: subprocess.Popen[bytes] = subprocess.Popen(
-                [*(LOW_PRIORITY if is_low_priority else ["env"]), *job.command,
+                [*WITH_PARENT, *(LOW_PRIORITY if is_low_priority else []), *job.command,
                  *([str(self.folder / "report")] if job.writes_report else [])],
                 stdin=subprocess.DEVNULL, stdout=log, stderr=log,
                 env={**os.environ, "MARTLET_TEST_SHARED": shared, "PYTHONUNBUFFERED": "1"},

@@ -9,6 +9,7 @@ from testing.table import Table, with_costs
 ALWAYS_MINUTES = 20
 # The table was measured on this many.
 CORES = 2
+TESTS_INPUTS = ("Tests/EndToEnd/", "tools/comparisons/")
 
 
 def problems(jobs: list[Job], table: Table, files: list[str]) -> Iterator[str]:
@@ -27,6 +28,10 @@ def problems(jobs: list[Job], table: Table, files: list[str]) -> Iterator[str]:
     for name, row in table.items():
         yield from (f"{place}: {name} covers {word}, which is no area and no path"
                     for word in row.covers if word not in areas.AREAS and not exists(word))
+    covered = tuple(start for starts in catalogue.coverage(jobs, table).values()
+                    for start in starts)
+    yield from (f"{place}: no job covers {path}" for path in files
+                if path.startswith(TESTS_INPUTS) and not path.startswith(covered))
     minutes = catalogue.required_seconds(with_costs(jobs, table), CORES) / 60
     if minutes > ALWAYS_MINUTES:
         yield (f"{place}: what always runs takes {minutes:.1f} minutes on {CORES} cores, and may"
