@@ -76,10 +76,13 @@ class SelectionTests(unittest.TestCase):
 
     def test_a_changed_module_comes_before_its_area_and_that_before_older_changes(self):
         order = optional(budgeted(
-            [[CHANGES["ingress"], "Tests/EndToEnd/test_clock.py"], [CHANGES["backups"]]]))
+            [[CHANGES["ingress"], "Tests/EndToEnd/test_clock.py"], [CHANGES["backups"]]],
+            spare_minutes=90))
         count = len(jobs_of("ingress"))
         self.assertEqual((order[0], set(order[1:count + 1])), ("test_clock", jobs_of("ingress")))
-        self.assertIn(order[count + 1], jobs_of("backups"))
+        alone = {job.name for job in JOBS if job.runs_alone}
+        self.assertIn(next(name for name in order[count + 1:] if name not in alone),
+                      jobs_of("backups"))
 
     def test_a_later_change_of_a_common_helper_hides_nothing(self):
         earlier = [[CHANGES["agent"]], [CHANGES["backups"]], ["Tests/EndToEnd/test_history.py"]]
@@ -100,8 +103,10 @@ class SelectionTests(unittest.TestCase):
 
     def test_every_job_gets_its_turn_while_the_same_areas_keep_changing(self):
         changes = [[path] for path in CHANGES.values()]
-        seen = set().union(*(played(budgeted(changes, turn)) for turn in range(1000, 1040)))
-        self.assertEqual(seen, {job.name for job in JOBS})
+        unseen = {job.name for job in JOBS}
+        for turn in range(1000, 1000 + len(JOBS)):
+            unseen = unseen and unseen - played(budgeted(changes, turn))
+        self.assertEqual(unseen, set())
 
     def test_every_name_leads_the_rotation(self):
         chance = random.Random(1)

@@ -55,7 +55,8 @@ def within_budget(offered: list[Job], covered: dict[str, tuple[str, ...]],
     schedule = Schedule(required(offered), cores, seconds)
     optional = {job.name: job for job in offered if job.is_optional}
     candidates = {
-        name: priority.Candidate(covered[name], job.cost.wall * schedule.load(job) / (100 * cores))
+        name: priority.Candidate(covered[name], job.cost.wall * schedule.load(job) / (100 * cores),
+                                 job.cost.wall, job.runs_alone)
         for name, job in optional.items()}
     spare = seconds - required_seconds(offered, cores)
     schedule.waiting += [optional[name]

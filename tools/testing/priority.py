@@ -19,6 +19,8 @@ class Candidate:
     prefixes: tuple[str, ...]
     # How long it would take the whole host.
     seconds: float
+    wall_seconds: float
+    runs_alone: bool
 
 
 def rotation(names: Sequence[str], turn: int) -> list[str]:
@@ -44,11 +46,19 @@ def order(candidates: Mapping[str, Candidate], changes: Sequence[Sequence[str]],
 
     newest, *older = [found for paths in changes if (found := groups(paths))] or [[]]
     chosen = list(dict.fromkeys(name for group in newest for name in group))
-    left = OLDER_SHARE * (seconds - sum(candidates[name].seconds for name in chosen))
+    spare = seconds - sum(candidates[name].seconds for name in chosen)
+    left, newest_count = OLDER_SHARE * spare, len(chosen)
     for group in sorted((group for found in older for group in found),
                         key=lambda group: len(group) > FEW):
         for name in group:
             if name not in chosen and candidates[name].seconds <= left:
                 chosen.append(name)
                 left -= candidates[name].seconds
+    # A long or lone job would never fit into the end of a run, so in its turn it starts earlier.
+    kept = left = (1 - OLDER_SHARE) * spare
+    for name in ring:
+        if left > 0 and name not in chosen:
+            left -= candidates[name].seconds
+            if candidates[name].runs_alone or candidates[name].wall_seconds > kept / 3:
+                chosen.insert(newest_count, name)
     return chosen + [name for name in ring if name not in chosen]

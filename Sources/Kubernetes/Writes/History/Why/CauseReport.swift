@@ -277,7 +277,7 @@ final class CauseReport {
         var faults = try await staticFindings(in: id.namespace, at: suspect.before)
         faults += try await search?.failures(of: id, before: suspect) ?? []
         for fault in faults where fault.object == id && fault.id != finding.id {
-            // One that is still there is a finding of its own, and a later change may have ended it.
+            // One that remains is a finding of its own, and a later change may have ended it.
             if try await staticFindings(in: id.namespace, at: revision).contains(where: {
                 $0.id == fault.id
             }) {
