@@ -16,7 +16,7 @@ import threading
 import unittest
 
 from api_client import Client, tls_context
-from cluster import ROOT, Cluster, wait_for
+from cluster import ROOT, Cluster, run, wait_for
 from test_http2_abuse import PREFACE, frame, literal
 from wire import ACK, DATA, END_HEADERS, HEADERS, RST_STREAM, SETTINGS, WINDOW_UPDATE
 
@@ -273,6 +273,16 @@ class WithAnAuditLog(Uploads):
         self.assertEqual(
             [client.ask("POST", MAPS, "x" * 3_000_000)[0] for _ in range(2)], [401, 401]
         )
+
+    def test_curl_learns_why_its_upload_was_refused(self):
+        curl = ["curl", "-s", "--http2", "--noproxy", "*", "-o", "/dev/null", "-w", "%{http_code}"]
+        curl += ["--cacert", self.cluster.directory + "/pki/api-ca.crt"]
+        curl += ["-H", "authorization: Bearer wrong", "-X", "POST"]
+        curl += [f"https://127.0.0.1:{self.cluster.api_port}{MAPS}"]
+        for way in ["--data-binary", "@-"], ["--upload-file", "-"]:
+            for size in [2] * 10 + [100_000, 3_000_000, 20_000_000]:
+                with self.subTest(way=way[0], size=size):
+                    self.assertEqual(run(curl + way, input="x" * size).out, "401")
 
     def test_more_uploads_than_the_kubelet_port_has_connections(self):
         def endpoint():

@@ -110,6 +110,15 @@ extension HTTP2Connection: HTTP2SessionDelegate {
         session?.consumeConnection(bytes.count)
         guard let stream = stream(id) else { return }
         stream.loopUnconsumed += bytes.count
+        if stream.loopIsClosed {
+            // A whole window may have been under way before the client saw the response.
+            if stream.loopUnconsumed > limits.droppedBodyBytesMax + Int(limits.streamWindowBytes) {
+                session?.submitReset(stream: id, errorCode: HTTP2ErrorCode.none)
+            } else {
+                session?.consume(stream: id, bytes.count)
+            }
+            return
+        }
         if let left = stream.loopBodyBytesLeft {
             stream.loopBodyBytesLeft = left - bytes.count
             if left < bytes.count, !stream.loopIsRefused {
@@ -149,11 +158,19 @@ extension HTTP2Connection: HTTP2SessionDelegate {
     func sentEnd(stream id: Int32) {
         guard let stream = stream(id) else { return }
         stream.loopSentEnd = true
+        guard service != nil, !stream.loopRemoteEnded else { return }
         // An early answer: the client need not send the rest of its request.
-        if service != nil, !stream.loopRemoteEnded {
-            if limits.isGuarded { service?.pass?.uploadRefused() }
+        if limits.isGuarded { service?.pass?.uploadRefused() }
+        let isUpload: Bool = limits.isGuarded || stream.loopBodyBytesLeft != nil
+        guard isUpload, streams.count <= HTTPLimits.freeStreams else {
             session?.submitReset(stream: id, errorCode: HTTP2ErrorCode.none)
+            return
         }
+        // curl 7 loses the response if its upload is reset. The exchange ends here, and the rest
+        // of the body is discarded until the client ends the stream.
+        stream.loopIsRefused = true
+        if stream.loopUnconsumed > 0 { session?.consume(stream: id, stream.loopUnconsumed) }
+        finish(stream, .connectionClosed)
     }
 
     func closed(stream id: Int32, errorCode: UInt32) {

@@ -224,7 +224,7 @@ final class HTTP2Connection: ChannelInboundHandler, @unchecked Sendable {
         if session.isOver || closesWhenIdle && streams.isEmpty { return close() }
         service?.pass?.update(
             heldBytes: bufferedBytes + openBytes + streams.count * ConnectionPass.requestBytes,
-            isServing: !streams.isEmpty)
+            isServing: streams.values.contains { !$0.loopIsClosed })
         checkForStalls()
     }
 
