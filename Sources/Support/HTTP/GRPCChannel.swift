@@ -154,19 +154,61 @@ public final class GRPCChannel: @unchecked Sendable {
     private func connect() {
         assertOwner(eventLoop.inEventLoop)
         isConnecting = true
-        let endpoint = endpoints[next % endpoints.count]
-        var limits = limits
-        // The kernel reports the death of a local peer.
-        if endpoint.unixPath != nil { limits.pingSeconds = nil }
-        HTTPClientConnection.dial(
-            host: endpoint.host, port: endpoint.port, unixPath: endpoint.unixPath, tls: tls,
-            on: eventLoop, limits: limits
-        ).whenComplete { result in
-            switch result {
-            case .success(let connection): self.connected(connection)
-            case .failure(let error): self.refused(endpoint, error)
+        let (first, endpoints) = (next, endpoints)
+        let winner = eventLoop.makePromise(of: (Int, HTTPClientConnection).self)
+        let race = NIOLoopBoundBox((dialled: 0, failed: 0, isWon: false), eventLoop: eventLoop)
+
+        // The kernel accepts connections for a process that hangs. A TLS handshake shows that the
+        // server runs, and so does any answer to a request.
+        @Sendable func awaitAnswer(_ connection: HTTPClientConnection) -> EventLoopFuture<Void> {
+            winner.futureResult.whenSuccess { if $0.1 !== connection { connection.close() } }
+            guard tls == nil, endpoints.count > 1 else {
+                return eventLoop.makeSucceededVoidFuture()
+            }
+            let probe = HTTPClientRequest(
+                method: "POST", target: "/grpc.health.v1.Health/Check",
+                headers: ["content-type": "application/grpc", "te": "trailers"])
+            return eventLoop.makeFutureWithTask {
+                let answer = try? await connection.request(probe, body: [0, 0, 0, 0, 0])
+                if answer == nil, !connection.isOpen { throw HTTPError.connectionClosed }
             }
         }
+
+        // A server that is silent for a second may only be slow, so it stays in the race.
+        @Sendable func dial(_ offset: Int) {
+            guard offset == race.value.dialled, offset < endpoints.count, !race.value.isWon else {
+                return
+            }
+            race.value.dialled += 1
+            let endpoint: Endpoint = endpoints[(first + offset) % endpoints.count]
+            var limits: HTTPLimits = self.limits
+            // The kernel reports the death of a local peer.
+            if endpoint.unixPath != nil { limits.pingSeconds = nil }
+            let patience = eventLoop.scheduleTask(in: .seconds(1)) { dial(offset + 1) }
+            HTTPClientConnection.dial(
+                host: endpoint.host, port: endpoint.port, unixPath: endpoint.unixPath, tls: tls,
+                on: eventLoop, limits: limits
+            ).flatMap { connection in awaitAnswer(connection).map { connection } }
+                .whenComplete { result in
+                    patience.cancel()
+                    switch result {
+                    case .success(let connection):
+                        race.value.isWon = true
+                        winner.succeed((first + offset, connection))
+                    case .failure(let error):
+                        race.value.failed += 1
+                        guard race.value.failed == endpoints.count else { return dial(offset + 1) }
+                        winner.fail(error)
+                        self.refused(endpoint, error)
+                    }
+                }
+        }
+
+        winner.futureResult.whenSuccess { position, connection in
+            self.next = position
+            self.connected(connection)
+        }
+        dial(0)
     }
 
     private func connected(_ connection: HTTPClientConnection) {
@@ -189,19 +231,12 @@ public final class GRPCChannel: @unchecked Sendable {
 
     private func refused(_ endpoint: Endpoint, _ error: any Error) {
         assertOwner(eventLoop.inEventLoop)
-        next += 1
         failedInRow += 1
-        if failedInRow >= endpoints.count {
-            failedInRow = 0
-            failWaiting(
-                GRPCStatus(
-                    .unavailable,
-                    "no server reached; \(endpoint.name): "
-                        + ConnectFailure.text(error)))
-            pauseMilliseconds = min(max(50, pauseMilliseconds * 2), Self.pauseMillisecondsMax)
-        }
-        let pause = failedInRow == 0 ? pauseMilliseconds : 0
-        eventLoop.scheduleTask(in: .milliseconds(pause)) {
+        failWaiting(
+            GRPCStatus(
+                .unavailable, "no server reached; \(endpoint.name): " + ConnectFailure.text(error)))
+        pauseMilliseconds = min(25 << min(failedInRow, 8), Self.pauseMillisecondsMax)
+        eventLoop.scheduleTask(in: .milliseconds(pauseMilliseconds)) {
             self.isConnecting = false
             if !self.isClosed, !self.waiting.isEmpty { self.connect() }
         }
