@@ -71,6 +71,12 @@ class SteeringTests(FuzzTools, unittest.TestCase):
             "--replicas 1 --only partition": "from 2 to 7 for partition",
             "--replicas 7 --only learner": "from 1 to 6 for learner",
             f"--first-seed {2**64 - 2}": "the last seed must be less",
+            "--random --first-seed 1": "does not go with --first-seed",
+            "--bounds terms=1": "needs --exhaust",
+            "--exhaust --seed 1": "--exhaust takes only",
+            "--exhaust --bounds term=1": '--bounds does not take "term"',
+            "--exhaust --bounds voters": "voters must be from 1 to 5",
+            "--exhaust --bounds voters=5": "at most 5 together",
             "--list --seed 1": "no other options",
             "--report absent/run.html": "absent/run.html: No such file",
             "--report same --history ./same": "the same file",
@@ -85,6 +91,18 @@ class SteeringTests(FuzzTools, unittest.TestCase):
         added = self.fuzz("--first-seed 9 --seeds 5 --seed 3 --steps 1")
         self.assertEqual(added.out.split()[-1], alone.out.split()[-1])
         self.assertIn("--seed overrides", added.err)
+
+    def test_a_random_start_can_be_replayed(self):
+        """It compares the verdicts and does not judge them, because nobody has tried this seed."""
+        flags = "--seeds 1 --steps 1 --no-shrink"
+        first, *_, verdict = self.fuzz(f"--random {flags}", check=False).out.splitlines()
+        again = self.fuzz(f"{first.removeprefix('starting at')} {flags}", check=False)
+        self.assertEqual(again.out.splitlines()[-1], verdict)
+
+    def test_an_unfinished_search_is_no_success(self):
+        done = self.fuzz("--exhaust --bounds states=100", check=False)
+        self.assertEqual(done.code, 1)
+        self.assertRegex(done.out, r"^bounds: .*states=100\n\d+ states, .*: not finished")
 
     def test_a_full_disk_is_an_error(self):
         done = self.fuzz("--seed 1 --steps 1 --history /dev/full", check=False)
@@ -141,6 +159,7 @@ class ReportTests(FuzzTools, unittest.TestCase):
         self.assertFalse(page.is_visible("#violation"))
         page.get_by_role("button", name="Whole run").click()
         for kind, text in [("leader", r"Replica \d: leader, term \d"),
+                           ("members", "Committed: voters 1 2 3,"),
                            ("down", r"Replica \d: down"),
                            ("partition", r"Partition: (1 \| 2 3|1 3 \| 2|1 2 \| 3),")]:
             self.assertRegex(page.locator(f"#chart .{kind} title").first.text_content(), text)
@@ -160,6 +179,19 @@ class ReportTests(FuzzTools, unittest.TestCase):
         self.assertIn("Operation 0: client", page.inner_text("#details"))
         page.set_viewport_size({"width": 390, "height": 844})
         self.assertLessEqual(page.evaluate("document.documentElement.scrollWidth"), 390)
+
+    def test_the_path_of_a_search(self):
+        done = self.fuzz("--exhaust --bounds changes=0,entries=1,stalls=1 --plant-bug "
+                         "--report run.html", check=False)
+        self.assertEqual(done.code, 129)
+        page = self.open()
+        capture(page, "raft-fuzz-path")
+        self.assertEqual(page.inner_text("#violation h2"), "Correctness violation at step 3")
+        self.assertIn("member 1 proposes a write", page.inner_text("#events"))
+        self.assertIn("1\tleader, term 1\t1/2\t1\t1\tvoters 1 2 3, learners 4",
+                      page.inner_text("#replicas"))
+        page.locator("#chart").click(position={"x": 80, "y": 5})
+        self.assertIn("1\tleader, term 1\t1/1\t", page.inner_text("#replicas"))
 
     def test_violation(self):
         """This build has no bug to find, so the violation is put into a clean seed's page."""

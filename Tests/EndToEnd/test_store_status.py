@@ -7,6 +7,7 @@ import os
 import pathlib
 import re
 import select
+import shutil
 import signal
 import socket
 import subprocess
@@ -123,6 +124,49 @@ class StoreStatusTests(unittest.TestCase):
         witness = status(follower, "survives 0")["infra3"]
         self.assertEqual([witness[column] for column in ("ROLE", "KIND", "REVISION")],
                          ["unreachable", "witness", "unknown"])
+
+    def test_commands_pass_over_a_member_that_hangs(self):
+        members = self.members
+        members.start_all()
+        wait_for("infra2 leads", lambda: store(
+            members.client(2), "transfer-leader", "infra2", check=False).code == 0)
+        members.processes[1].send_signal(signal.SIGSTOP)
+        status(members.client(2), "2 of 3 voters working")
+        both = f"{members.client(1)},{members.client(2)}"
+        wait_for("the refusal", lambda: "not enough started members" in store(
+            both, "member", "set", "infra1", "infra2", check=False).err)
+        store(both, "put", "k", "v")
+        self.assertEqual(store(both, "get", "k", "--print-value-only").out, "v\n")
+
+    def test_a_member_keeps_the_writes_that_the_others_have_lost(self):
+        members = self.members
+        members.start_all()
+        members.stop(3)
+        older = shutil.copytree(members.data(3), f"{members.folder}/older")
+        members.start(3)
+        status(members.client(2), "3 of 3 voters working")
+        wait_for("infra2 leads", lambda: store(
+            members.client(2), "transfer-leader", "infra2", check=False).code == 0)
+        store(members.client(1), "put", "seen", "by all")
+        members.stop(1)
+        store(members.client(2), "put", "kept", "yes")
+        members.stop(3)
+        members.stop(2)
+        shutil.rmtree(members.data(3))
+        os.rename(older, members.data(3))
+        members.start(1)
+        members.start(3)
+        # The new history needs a later term than any that infra2 has seen.
+        for name in "infra3", "infra1", "infra3":
+            wait_for("a new term", lambda name=name: store(
+                members.client(1), "transfer-leader", name, check=False).code == 0)
+        members.start(2)
+        wait_for("the alarm", lambda: "CORRUPT" in store(members.client(1), "alarm", "list").out)
+        self.assertIn("conflict", store(members.client(2), "status", check=False).out)
+        self.assertEqual(store(members.client(2), "get", "kept", "--serializable",
+                               "--print-value-only").out, "yes\n")
+        store(members.client(1), "member", "remove", "infra2")
+        wait_for("writes", lambda: store(members.client(1), "put", "k", "v", check=False).code == 0)
 
     def test_etcd(self):
         etcd = self.enterContext(contextlib.closing(Etcd()))

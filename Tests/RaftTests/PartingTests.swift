@@ -20,6 +20,8 @@ import Testing
     @Test func followersMissALeaderThatIsGone() {
         var raft = member()
         raft.step(Message(from: 2, to: 1, term: 1, body: .heartbeat(commit: 0, read: 0)))
+        // The timer stands still until the new term is durable.
+        if let mark = raft.takeReady()?.mark { raft.persisted(mark) }
         raft.forgetLeader()
         let partings = partings(&raft, ticks: 100)
         #expect(partings.count == 1)

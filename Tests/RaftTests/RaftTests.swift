@@ -169,9 +169,8 @@ import Testing
         #expect(raft.lastIndex == 3)
     }
 
-    /// What an earlier leader's snapshot has is committed, and takes no room any more from what the
-    /// leader may have beyond that.
-    @Test func snapshotOfAnEarlierLeaderMakesRoom() {
+    /// A leader commits only by its own quorum.
+    @Test func aLeaderIgnoresAnEarlierLeadersSnapshot() {
         var configuration = Raft.Configuration(id: 1, seed: 1)
         configuration.uncommittedBytesMax = 200
         let membership = Membership(voters: [1, 2, 3])
@@ -189,9 +188,9 @@ import Testing
         #expect(early == .refused)
         let meta = SnapshotMeta(index: 1, term: 1, membership: membership)
         raft.step(Message(from: 3, to: 1, term: 1, body: .installSnapshot(meta)))
-        #expect(raft.commitIndex == 1)
+        #expect(raft.commitIndex == 0)
         let late = raft.propose([[1]])
-        #expect(late == .accepted(firstIndex: 3, term: 2))
+        #expect(late == .refused)
         // There is nobody whom a leader would tell that it has all of that.
         let readys = drain(&raft)
         #expect(readys.flatMap { $0.messages + $0.messagesAfterPersist }.allSatisfy { $0.to != 1 })

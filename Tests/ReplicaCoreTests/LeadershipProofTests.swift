@@ -40,6 +40,18 @@ import Testing
         #expect(late.withLock { $0 } != nil)
     }
 
+    @Test(arguments: questions) func aSlowQuorumCoversEarlierRequests(_ question: PeerQuestion)
+        throws
+    {
+        let fixture = try leader()
+        let first = try fixture.ask(question)
+        fixture.now = fixture.now.advanced(milliseconds: 500)
+        let second = try fixture.ask(question)
+        try fixture.confirm()
+        #expect(try first.withLock { $0 }?.get() == 60)
+        #expect(second.withLock { $0 } == nil)
+    }
+
     @Test(arguments: questions) func theSuccessorAnswers(_ question: PeerQuestion) throws {
         let fixture = try leader()
         _ = try fixture.ask(question)

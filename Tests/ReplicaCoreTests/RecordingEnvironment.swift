@@ -130,6 +130,9 @@ final class RecordingEnvironment: ReplicaEnvironment, @unchecked Sendable {
     func removeSnapshots(before index: UInt64) throws(ReplicaFailure) {}
     func hasDirectory() -> Bool { true }
     func join(as memberID: UInt64) throws(ReplicaFailure) {}
+    func noteConflict(_ reason: String) throws(ReplicaFailure) {
+        try directory.noteConflict(reason)
+    }
     func noteDivergence(_ reason: String) throws(ReplicaFailure) {}
     func closeCleanly(_ keyspace: Keyspace) throws(ReplicaFailure) {}
     func stop() {}

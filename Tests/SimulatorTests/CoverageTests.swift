@@ -26,6 +26,16 @@ import Testing
         #expect(uncut.missing == ["snapshotCut met nobody"])
     }
 
+    @Test func theTableHasNoRowsOfZeros() {
+        var coverage = Coverage()
+        coverage.note(.kill, .leader)
+        coverage.noteReached(.leaseRead, times: 2)
+        let rows = coverage.table.dropFirst().map {
+            $0.split(separator: " ").joined(separator: " ")
+        }
+        #expect(rows == ["kill 0 0 1 0", "reached: leaseRead 2"])
+    }
+
     @Test func whatIsNeverReached() {
         let missing = Coverage().missing
         #expect(missing.contains("no heldAppend") && missing.contains("no resumedSnapshot"))

@@ -205,6 +205,9 @@ private final class RecordedEnvironment: ReplicaEnvironment, @unchecked Sendable
         ReplicaIdentity(
             clusterID: RecordedReplica.clusterID, memberID: memberID, isJoining: isJoining)
     }
+    func noteConflict(_ reason: String) throws(ReplicaFailure) {
+        try directory.noteConflict(reason)
+    }
     func noteDivergence(_ reason: String) throws(ReplicaFailure) {
         try directory.noteDivergence(reason)
     }

@@ -64,6 +64,11 @@ struct Campaign {
                 running.removeAll { $0 === worker }
                 take(worker)
             }
+            // The verdict names the lowest seed that fails, which these cannot change.
+            for worker in running where worker.seeds.lowerBound > failure?.seed ?? .max {
+                running.removeAll { $0 === worker }
+                worker.cancel()
+            }
         }
         if showsProgress { ProgressLine.clear() }
         return MonotonicTime.now().milliseconds(since: start)
@@ -105,17 +110,22 @@ struct Campaign {
         return zip(workers, polls).filter { $0.1.revents != 0 }.map(\.0)
     }
 
+    private func printFigures(_ sum: Report, milliseconds: UInt64) {
+        for line in sum.coverage.table { print(line) }
+        print("\(sum.faultSteps * 100 / max(1, sum.steps))% of the steps ran under faults")
+        let elapsed = max(1, milliseconds)
+        print(
+            "\(sum.operations) client operations, \(sum.undecided) histories undecided; "
+                + "\(elapsed / 1000) s, \(UInt64(reports.count) * 1000 / elapsed) seeds/s; "
+                + sum.speed)
+    }
+
     /// Prints the figures; the last line is the verdict, whose exit code is returned.
     func printVerdict(milliseconds: UInt64) -> Int32 {
         let sorted = reports.sorted { $0.seed < $1.seed }
         var sum = Report()
         for (_, report) in sorted { sum.add(report) }
-        for line in sum.coverage.table { print(line) }
-        let elapsed = max(1, milliseconds)
-        print(
-            "\(sum.operations) client operations, \(sum.undecided) histories undecided; "
-                + "\(elapsed / 1000) s, \(UInt64(sorted.count) * 1000 / elapsed) seeds/s; "
-                + sum.speed)
+        if !sorted.isEmpty { printFigures(sum, milliseconds: milliseconds) }
         if let failure {
             print("seed \(failure.seed) broke \(failure.text)")
             return failure.code

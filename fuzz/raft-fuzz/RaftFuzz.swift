@@ -1,6 +1,7 @@
 import ArgumentParser
 import Basics
 import Glibc
+import Raft
 import Simulator
 
 /// Runs seeds of the simulator, each in a process of its own.
@@ -12,17 +13,26 @@ struct RaftFuzz: ParsableCommand {
             Each seed deterministically simulates 1 to 7 replicas with clients and watchers, under \
             network faults, crashes, power cuts, disk faults and clock drift. See \
             docs/internals/simulator.md for the checks. Exit codes: 0 ok, 1 a fault was never \
-            exercised in 1,000 or more seeds or in a seed that asked for it, 64 bad arguments, 74 \
-            a file was not written, 127 crash, 128 liveness violation, 129 correctness violation.
+            exercised in 1,000 or more seeds or in a seed that asked for it, or a search did not \
+            finish, 64 bad arguments, 74 a file was not written, 127 crash, \
+            128 liveness violation, 129 correctness violation.
             """)
 
     static let stepsUsual = 8_000
+    private static let workersUsual: Int = 2
 
     @Option(help: "First seed. (default: 1)") var firstSeed: UInt64?
     @Option(help: "Number of seeds. (default: 200)") var seeds: UInt64?
     @Option(help: "Events per seed before faults stop.") var steps = RaftFuzz.stepsUsual
-    @Option(help: "Run further seeds for this many minutes.") var minutes: UInt64?
+    @Option(help: "Run further seeds, or search, for this many minutes.") var minutes: UInt64?
     @Option(help: "Run only this seed.") var seed: UInt64?
+    @Flag(help: "Start at a random seed.") var random: Bool = false
+    @Flag(help: "Visit every state of Raft within --bounds, instead of running seeds.")
+    var exhaust: Bool = false
+    @Option(help: .init("Bounds of --exhaust, such as voters=2,crashes=1.", valueName: "list"))
+    var bounds: [String] = []
+    @Flag(help: "Make simulated replicas acknowledge entries before their sync, to see it caught.")
+    var plantBug: Bool = false
     @Flag(help: "List the scenarios and faults.") var list: Bool = false
     @Option(help: .init("Run this scenario in every seed.", valueName: "name"))
     var scenario: [String] = []
@@ -47,7 +57,7 @@ struct RaftFuzz: ParsableCommand {
         @Option(help: "Enable this bug (docs/internals/mutants.md).") var mutant: UInt8?
         @Flag(help: "List the available mutants.") var listMutants = false
     #endif
-    @Option(help: "Number of worker processes.") var workers = 2
+    @Option(help: "Number of worker processes.") var workers: Int = RaftFuzz.workersUsual
     @Flag(help: .hidden) var worker = false
 
     private var first: UInt64 { seed ?? firstSeed ?? 1 }
@@ -60,6 +70,19 @@ struct RaftFuzz: ParsableCommand {
         guard count <= .max - first else {
             throw ValidationError("the last seed must be less than \(UInt64.max)")
         }
+        guard !random || firstSeed == nil else {
+            throw ValidationError("--random does not go with --first-seed")
+        }
+        guard exhaust || bounds.isEmpty else { throw ValidationError("--bounds needs --exhaust") }
+        let isOfSeeds: [Bool] = [
+            seed != nil, firstSeed != nil, seeds != nil, random, steps != Self.stepsUsual, trace,
+            !(scenario + only + without).isEmpty, replicas != nil, history != nil, shrink != nil,
+            workers != Self.workersUsual,
+        ]
+        guard !exhaust || !isOfSeeds.contains(true) else {
+            throw ValidationError(
+                "--exhaust takes only --bounds, --minutes, --report and --plant-bug")
+        }
         guard scenario.count <= 1 else { throw ValidationError("--scenario can be given once") }
         guard !list || CommandLine.arguments.count == 2 else {
             throw ValidationError("--list takes no other options")
@@ -71,10 +94,17 @@ struct RaftFuzz: ParsableCommand {
         if seed != nil, firstSeed != nil || seeds ?? 1 != 1 {
             complain("Warning: --seed overrides --first-seed and --seeds")
         }
+        if seed != nil, random { complain("Warning: --seed overrides --random") }
         if minutes != nil, seeds != nil { complain("Warning: --minutes overrides --seeds") }
     }
 
-    private func complain(_ line: String) {
+    /// Prints at once, so that the line survives an interrupted run.
+    func announce(_ line: String) {
+        print(line)
+        fflush(nil)
+    }
+
+    func complain(_ line: String) {
         _ = unsafe write(STDERR_FILENO, line + "\n", line.utf8.count + 1)
     }
 
@@ -91,26 +121,35 @@ struct RaftFuzz: ParsableCommand {
         }
     }
 
-    func run() throws {
+    mutating func run() throws {
         if list { return print(Catalog.text) }
         var settings = Worker.Settings(steps: steps, printsTrace: trace)
         settings.steering = try steering()
+        settings.hasPlantedBug = plantBug
         #if MUTANTS
             if listMutants {
                 for mutant in Mutant.allCases { print("\(mutant.rawValue) \(mutant)") }
+                for mutant in RaftMutant.allCases { print("\(mutant.rawValue) \(mutant)") }
                 return
             }
             if let mutant {
-                guard let chosen = Mutant(rawValue: mutant) else {
+                let (general, ofRaft) = (Mutant(rawValue: mutant), RaftMutant(rawValue: mutant))
+                guard let chosen = general.map({ "\($0)" }) ?? ofRaft.map({ "\($0)" }) else {
                     throw ValidationError("no mutant \(mutant)")
                 }
-                unsafe Mutant.active = chosen
+                unsafe Mutant.active = general
+                unsafe RaftMutant.active = ofRaft
                 settings.mutant = ["--mutant", "\(mutant)"]
                 print("\(Mutant.marker), mutant \(mutant): \(chosen)")
             }
         #endif
         if worker { Glibc.exit(Worker.run(first: first, count: count, settings)) }
+        if exhaust { Glibc.exit(try runSearch(settings).rawValue) }
         noteOverrides()
+        if random, seed == nil {
+            firstSeed = .random(in: 1...min(9_999_999_999, .max - count))
+            announce("starting at --first-seed \(first)")
+        }
         Glibc.exit(runCampaign(settings, try SeedFiles(report: report, history: history)))
     }
 
@@ -118,7 +157,7 @@ struct RaftFuzz: ParsableCommand {
     private func runCampaign(_ settings: Worker.Settings, _ files: SeedFiles) -> Int32 {
         var campaign = Campaign(first: first, count: count, minutes: minutes, processes: workers)
         campaign.isWhole =
-            settings.steering.arguments.isEmpty && settings.mutant.isEmpty
+            settings.steering.arguments.isEmpty && settings.mutant.isEmpty && !plantBug
             && steps >= Self.stepsUsual
         campaign.arguments = settings.arguments + (trace ? ["--trace"] : [])
         campaign.showsProgress = !trace

@@ -3,6 +3,7 @@ import Simulator
 /// What a worker says of a good seed, in numbers; or the sum over many.
 struct Report {
     var steps: UInt64 = 0
+    var faultSteps: UInt64 = 0
     var hash: UInt64 = 0
     var operations: UInt64 = 0
     var undecided: UInt64 = 0
@@ -24,7 +25,7 @@ struct Report {
         [
             \.steps, \.hash, \.operations, \.undecided, \.milliseconds, \.cpuMicroseconds,
             \.defaultMilliseconds, \.defaultMicroseconds, \.calmMilliseconds, \.calmMicroseconds,
-            \.threeMilliseconds, \.threeMicroseconds,
+            \.threeMilliseconds, \.threeMicroseconds, \.faultSteps,
         ]
     }
 
@@ -32,6 +33,7 @@ struct Report {
 
     init(_ outcome: Simulation.Outcome, _ cpuMicroseconds: UInt64, calm: UInt64) {
         steps = UInt64(outcome.steps)
+        faultSteps = UInt64(outcome.faultSteps)
         hash = outcome.hash
         operations = UInt64(outcome.operations)
         undecided = UInt64(outcome.undecided)

@@ -41,6 +41,13 @@ struct SeedFiles {
         }
     }
 
+    /// Writes a report that is not of a seed, if one was asked for.
+    func write(page: () -> Bytes) throws(ReplicaFailure) {
+        guard let report else { return }
+        try report.write(page())
+        print("wrote the report to \(report.path)")
+    }
+
     /// Runs the seed again in this process. One that crashes is stopped just before it does.
     func write(seed: UInt64, _ settings: Worker.Settings, crashes: Bool) throws(ReplicaFailure) {
         guard report != nil || history != nil else { return }

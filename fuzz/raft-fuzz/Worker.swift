@@ -10,11 +10,12 @@ enum Worker {
         var steering: Steering = Steering()
         /// The flag that enables a bug, with its value.
         var mutant: [String] = []
+        var hasPlantedBug: Bool = false
 
         /// The flags with which a seed does the same in another process.
         var arguments: [String] {
             steering.arguments + (steps == RaftFuzz.stepsUsual ? [] : ["--steps", "\(steps)"])
-                + mutant
+                + mutant + (hasPlantedBug ? ["--plant-bug"] : [])
         }
 
         func command(seed: UInt64) -> String {
@@ -25,6 +26,7 @@ enum Worker {
         func options(seed: UInt64) -> Simulation.Options {
             var options = Simulation.Options(seed: seed)
             (options.steps, options.steering) = (steps, steering)
+            options.hasPlantedBug = hasPlantedBug
             options.scratchDirectory = ScratchDirectory.make(name: scratchName(getpid()))
             return options
         }

@@ -57,6 +57,12 @@ final class WorkerProcess {
         return true
     }
 
+    /// Ends the process without a result.
+    func cancel() {
+        kill(process, SIGKILL)
+        _ = wait()
+    }
+
     /// Waits for the end. Returns the exit code, or 127 if a signal ended the process.
     func wait() -> Int32 {
         Glibc.close(output)

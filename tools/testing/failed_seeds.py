@@ -11,6 +11,11 @@ STAGE = "seeds that once failed"
 RAFT_FUZZ = """
     27 97 103 140 244 365 462 909 1320 1361 1472 1648 1669 2097 2719 3277 4156 4221 5531 5829 6054
     6467 8565 8748 10162 10312 10768 22030 549702521 1000383493 1847101275 7889503965"""
+# A seed plays another run whenever Raft's timing changes. These bounds always reach the faults of
+# seeds 5531 and 365, as mutants 85 and 86 show.
+RAFT_BOUNDS = """
+    learners=1,changes=1 learners=0,changes=0,heartbeats=0,entries=1,snapshots=1,messages=2"""
+SLOW_DISK = "--seed 825711287 --only churn,kill,pause,slowDisk --replicas 1"
 CLUSTER_FUZZ = "57 1076 25650811 25651518 25652328 45764343 45764377 2912290235"
 CONTROLLER_COMPARE = "58"
 NODE_COMPARE = "48 11512 38954 38995"
@@ -18,14 +23,17 @@ DRILL = "1 2 16 18 29"
 LIVED_IN_UNDO = "9 282376"
 
 
-def one_by_one(simulator: str, seeds: str) -> str:
+def one_by_one(simulator: str, seeds: str, flag: str = "--seed") -> str:
     """The simulators take one `--seed` at a time."""
-    script = 'for seed; do "$0" --seed "$seed" || exit; done'
+    script = f'for seed; do "$0" {flag} "$seed" || exit; done'
     return f"sh -c {shlex.quote(script)} {{bin}}/{simulator} {seeds}"
 
 
 REPLAYS: list[tuple[str, str, Needs]] = [
     ("raft-fuzz", one_by_one("raft-fuzz", RAFT_FUZZ), "programs"),
+    ("raft-fuzz searches", one_by_one("raft-fuzz", RAFT_BOUNDS, "--exhaust --bounds"),
+     "programs"),
+    ("raft-fuzz on a slow disk", f"{{bin}}/raft-fuzz {SLOW_DISK}", "programs"),
     ("cluster-fuzz", one_by_one("cluster-fuzz", CLUSTER_FUZZ), "programs"),
     ("controller-compare", f"tools/controller-compare --seed {CONTROLLER_COMPARE}", "clients"),
     ("node-compare", f"tools/node-compare --seed {NODE_COMPARE}", "root"),

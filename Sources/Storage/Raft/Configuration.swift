@@ -1,7 +1,7 @@
 public import Basics
 
 extension Raft {
-    public struct Configuration: Sendable {
+    public struct Configuration: Sendable, Hashable {
         public var id: UInt64
         /// A follower campaigns after this many ticks of silence at least, twice as many at most.
         public var electionTicksMin: Int

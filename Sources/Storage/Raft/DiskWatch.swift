@@ -1,6 +1,6 @@
 /// How long a leader's own writes have gone without becoming durable, beside how long those take
 /// that would have to do without it.
-struct DiskWatch: Sendable {
+struct DiskWatch: Sendable, Hashable {
     /// The others' longest silence counts for so many ticks, then half of it for as many again.
     private static let memoryTicks = 100
 

@@ -2,8 +2,8 @@
 ///
 /// Bounded in number, so that a slow member does not make the queues of its connection long, and in
 /// bytes, so that large entries do not either. One append always fits.
-struct Inflights: Sendable {
-    private struct Sent {
+struct Inflights: Sendable, Hashable {
+    private struct Sent: Hashable {
         var lastIndex: UInt64
         var bytes: Int
     }

@@ -1,5 +1,5 @@
 /// What the leader knows about one other member.
-struct Progress: Sendable {
+struct Progress: Sendable, Hashable {
     enum State: Sendable, Hashable {
         /// Where the logs agree is unknown: one append at a time, until one is accepted.
         case probe
@@ -13,7 +13,7 @@ struct Progress: Sendable {
     }
 
     let id: UInt64
-    /// Durable at the member, and equal to our log.
+    /// Durable at the member, and equal to our log. Always less than `next`.
     private(set) var match: UInt64 = 0
     /// First entry of the next append.
     private(set) var next: UInt64
@@ -163,12 +163,15 @@ struct Progress: Sendable {
         isActive = false
     }
 
+    /// See `Raft.forgetTime`.
+    mutating func forgetTime() { (isActive, wasActive, isProbedInTick) = (true, true, false) }
+
     /// Counts a tick; after four election timeouts without a word from a member that was sent the
     /// whole snapshot, starts probing again.
-    mutating func tick(lastIndex: UInt64, electionTicks: Int) {
+    mutating func tick(commit: UInt64, electionTicks: Int) {
         isProbedInTick = false
         if state == .replicate {
-            catchUp.tick(match: match, lastIndex: lastIndex, electionTicks: electionTicks)
+            catchUp.tick(match: match, commit: commit, electionTicks: electionTicks)
         } else {
             catchUp.reset()
         }

@@ -5,14 +5,19 @@ extension Raft {
     ///
     /// - Parameter beats: false if another tick follows at once, which sends the heartbeats.
     public mutating func tick(beats: Bool = true) {
-        electionElapsed += 1
         ticksSinceHeard += 1
-        if role == .leader {
-            tickLeader(beats: beats)
-        } else {
-            ageForwardedReads()
-            if electionElapsed >= electionTicks { missLeader() }
-        }
+        guard !awaitsOwnSync else { return timeout.waitedForSync() }
+        electionElapsed += 1
+        guard role != .leader else { return tickLeader(beats: beats) }
+        ageForwardedReads()
+        // Pre-votes keep their pace: they disturb nobody, and a late grant still counts.
+        let ticks: Int = role == .preCandidate ? timeout.ticks : timeout.ticksForResult
+        if electionElapsed >= ticks { missLeader() }
+    }
+
+    /// Nobody can answer a vote that has not left, and a new one would only queue behind it.
+    private var awaitsOwnSync: Bool {
+        leader == 0 && hardStateNumber > persistedNumber && !RaftMutant.isOn(.ownSyncCounts)
     }
 
     private mutating func missLeader() {
@@ -26,8 +31,7 @@ extension Raft {
 
     private mutating func tickLeader(beats: Bool) {
         for slot in peers.indices {
-            peers[slot].tick(
-                lastIndex: log.lastIndex, electionTicks: configuration.electionTicksMin)
+            peers[slot].tick(commit: log.commit, electionTicks: configuration.electionTicksMin)
         }
         if electionElapsed >= configuration.electionTicksMin {
             electionElapsed = 0
@@ -76,7 +80,7 @@ extension Raft {
         // A voter whose removal is not known to be committed may be needed to commit it, though its
         // own vote does not count.
         role != .leader && installing == nil && !wantsSnapshot && lost == nil
-            && (isVoter || appliedMembership.isVoter(id)) && !isBlank
+            && (isVoter || appliedMembership.isVoter(id)) && !isBlank && !hasConflict
     }
 
     /// The real election. The requests wait for the write of our own vote: a candidate that
@@ -87,6 +91,7 @@ extension Raft {
         setLeader(0)
         term += 1
         vote = id
+        timeout.voted()
         ballotNumber = nil
         startBallots()
         let body = Message.Body.vote(
@@ -179,6 +184,7 @@ extension Raft {
     private mutating func setLeader(_ newLeader: UInt64) {
         guard newLeader != leader else { return }
         leader = newLeader
+        if leader != 0 { timeout.leaderFound() }
         forgottenLeader = 0
         output.abandonedReads += forwarded.map(\.token)
         forwarded = []
@@ -186,8 +192,7 @@ extension Raft {
 
     mutating func resetElectionTimer() {
         electionElapsed = 0
-        electionTicks =
-            configuration.electionTicksMin + random.below(configuration.electionTicksMin + 1)
+        timeout.draw()
     }
 
     /// Whether a leader was heard of so recently that candidates are to be ignored.

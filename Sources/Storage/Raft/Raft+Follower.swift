@@ -77,9 +77,10 @@ extension Raft {
         log.commit(to: min(commit, Mutant.isOn(.appendCommitsAll) ? log.lastIndex : last))
         // An append that only brings a commit index needs no second acknowledgement. If the first
         // one was lost, the leader probes until a probe brings nothing new, and that is answered.
-        let isRepeat: Bool = entries.isEmpty && commit <= last && acknowledged == (term, last)
+        let end = LogPosition(index: last, term: term)
+        let isRepeat: Bool = entries.isEmpty && commit <= last && acknowledged == end
         if isRepeat, log.commit > commitBefore, configuration.savesMessages { return }
-        acknowledged = (term, last)
+        acknowledged = end
         if Mutant.isOn(.acknowledgesUnsynced) { return send(.appended(index: last), to: sender) }
         sendAfterPersist(.appended(index: last), to: sender)
     }

@@ -111,12 +111,7 @@ extension Raft {
         }
         guard reached > log.commit else { return }
         guard log.term(reached) == term || Mutant.isOn(.commitsOldTerm) else { return }
-        commit(to: reached)
-    }
-
-    /// However it is known: what is committed makes room for proposals.
-    mutating func commit(to index: UInt64) {
-        uncommittedBytes -= log.cost(from: log.commit + 1, through: index)
-        log.commit(to: index)
+        uncommittedBytes -= log.cost(from: log.commit + 1, through: reached)
+        log.commit(to: reached)
     }
 }

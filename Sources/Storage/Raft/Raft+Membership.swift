@@ -4,15 +4,33 @@
 extension Raft {
     /// Appends a change of any number of members. Refused while an earlier one is not applied or a
     /// joint membership has not ended, and before the leader has applied an entry of its own term.
+    /// Also refused unless `keepsQuorum` holds.
     public mutating func proposeMembership(_ change: MembershipChange) -> Proposal {
         guard role == .leader else { return .notLeader(leader: leader) }
         guard transferee == 0 else { return .transferring }
-        guard canChangeMembers, !change.isLeavingJoint, membership.accepts(change) else {
+        guard canChangeMembers, !change.isLeavingJoint, keepsQuorum(after: change) else {
             return .refused
         }
         let proposal = propose([change.encoded()], kind: .membership)
         if case .accepted(let index, _) = proposal { membershipBarrier = index }
         return proposal
+    }
+
+    /// The guard of every change, whether it is asked for or this leader's own. A change counts as
+    /// soon as it is appended, so one whose voters cannot commit it can never be taken back.
+    ///
+    /// True if the change is valid, and leaves the voters alone or leaves a quorum that answers.
+    ///
+    /// - Parameter isUp: false for a member that the shell knows to be down.
+    public func keepsQuorum(
+        after change: MembershipChange, isUp: (UInt64) -> Bool = { _ in true }
+    ) -> Bool {
+        guard membership.accepts(change) else { return false }
+        let next: Membership = membership.applying(change)
+        if next.voters == membership.voters || RaftMutant.isOn(.changeUnguarded) { return true }
+        return next.isQuorum { voter in
+            voter == id || isUp(voter) && !peers.contains { $0.id == voter && !$0.isAround }
+        }
     }
 
     /// Whether every earlier change, and an entry of this leader's term, is applied.
@@ -57,6 +75,7 @@ extension Raft {
 
     /// Whatever else is not committed yet: members are few.
     private mutating func appendChange(_ change: MembershipChange) {
+        guard keepsQuorum(after: change) else { return }
         appendOwn([
             Entry(
                 term: term, index: log.lastIndex + 1, kind: .membership, payload: change.encoded())

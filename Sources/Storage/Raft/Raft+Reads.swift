@@ -106,15 +106,19 @@ extension Raft {
             guard let position = forwarded.firstIndex(where: { $0.token == token }) else {
                 continue
             }
-            forwarded.remove(at: position)
+            forwardingTicks = forwarded.remove(at: position).ticks
             output.reads.append(Read(token: token, index: index))
         }
     }
 
-    /// A forwarded read whose question or answer was lost is given up after an election timeout.
+    /// A forwarded read whose question or answer was lost is given up after an election timeout,
+    /// or after twice as long as the last one took: on slow links the answer may only be late.
     mutating func ageForwardedReads() {
         for position in forwarded.indices { forwarded[position].ticks += 1 }
-        let ticksMax = configuration.electionTicksMin
+        let least: Int = configuration.electionTicksMin
+        let ticksMax: Int = min(max(least, 2 * forwardingTicks), ElectionTimeout.factorMax * least)
+        guard forwarded.contains(where: { $0.ticks > ticksMax }) else { return }
+        forwardingTicks = RaftMutant.isOn(.forwardedReadsExpire) ? 0 : ticksMax
         output.abandonedReads += forwarded.filter { $0.ticks > ticksMax }.map(\.token)
         forwarded.removeAll { $0.ticks > ticksMax }
     }

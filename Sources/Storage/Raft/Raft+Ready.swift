@@ -11,6 +11,7 @@ extension Raft {
         }
         guard hasWork else { return nil }
         var ready = Ready()
+        let changesBallot: Bool = isBallotUnwritten
         takeWrite(into: &ready)
         ready.messages = output.messages
         ready.reads = output.reads
@@ -21,6 +22,7 @@ extension Raft {
         ready.keepsLog = output.keepsLog
         ready.partings = output.partings
         takePromises(into: &ready)
+        if changesBallot { hardStateNumber = writeNumber }
         output = Output()
         if mayApply {
             ready.committed = log.takeCommitted(bytesMax: configuration.readyBytesMax)

@@ -21,6 +21,7 @@ extension Raft {
     /// cannot stand for election itself.
     private func isPlainLearner(_ member: UInt64) -> Bool {
         membership.learners.contains(member) && !membership.isVoter(member)
+            && !RaftMutant.isOn(.learnerFedEarly)
     }
 
     /// The appends that were postponed, and any other message that may leave now. For a shell that

@@ -25,13 +25,15 @@ extension Raft {
     }
 
     mutating func takeSnapshot(_ meta: SnapshotMeta) {
+        // A leader has all that a predecessor can send, and commits only by its own quorum.
+        guard role != .leader || RaftMutant.isOn(.leaderTakesSnapshot) else { return }
         guard installing == nil || Mutant.isOn(.snapshotsOverlap) else { return }
         let isWithinLog =
             log.term(meta.index) == meta.term && !Mutant.isOn(.lateSnapshotCutsLog)
         if isWithinLog {
             // The log has all that the snapshot has, and perhaps acknowledged entries behind it,
-            // which must stay. So a leader, too, may learn from an earlier one what is committed.
-            commit(to: meta.index)
+            // which must stay.
+            log.commit(to: meta.index)
         }
         guard role == .follower else { return }
         let isUseful =

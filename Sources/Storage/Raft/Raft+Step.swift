@@ -4,7 +4,9 @@ extension Raft {
     /// Takes a message of another member.
     public mutating func step(_ message: Message) {
         precondition(message.to == id, "message for \(message.to) at \(id)")
-        guard message.from != id, admit(message) else { return }
+        guard message.from != id, !hasConflict else { return }
+        guard !contradictsCommitted(message) else { return withdraw() }
+        guard admit(message) else { return }
         switch message.body {
         case .preVote(let index, let logTerm):
             answerPreVote(message, lastIndex: index, lastTerm: logTerm)
@@ -60,7 +62,7 @@ extension Raft {
             send(.preVoteResponse(granted: false), to: message.from)
             return false
         case .installSnapshot:
-            // What is in a snapshot is committed, whoever sent it.
+            // What is in a snapshot is committed, whoever sent it. See `takeSnapshot` for leaders.
             return true
         default:
             return false
@@ -87,6 +89,7 @@ extension Raft {
             send(.voteResponse(granted: false), to: message.from)
             return
         }
+        if vote == 0 { timeout.voted() }
         vote = message.from
         electionElapsed = 0
         if Mutant.isOn(.votesUnsynced) {

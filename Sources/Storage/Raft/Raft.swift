@@ -12,7 +12,7 @@ import Basics
 ///
 /// Writes of the log are asynchronous: what a replica promises (votes, acknowledgements, its own
 /// share of a quorum) waits for `persisted`, everything else does not.
-public struct Raft: Sendable {
+public struct Raft: Sendable, Hashable {
     public internal(set) var configuration: Configuration
     public internal(set) var role: Role = .follower
     public internal(set) var term: UInt64
@@ -26,7 +26,6 @@ public struct Raft: Sendable {
     /// The members as of the last change that the shell applied.
     public internal(set) var appliedMembership: Membership
     var log: RaftLog
-    var random: SeededRandom
 
     // Elections
     /// The shell's clock in nanoseconds, for leases only.
@@ -35,7 +34,7 @@ public struct Raft: Sendable {
     var ticksSinceHeard = 0
     /// Ticks since the leader was heard of; at a leader, since the quorum was checked.
     var electionElapsed = 0
-    var electionTicks = 0
+    var timeout: ElectionTimeout
     var heartbeatElapsed = 0
     var ballots: [Ballot] = []
 
@@ -53,9 +52,11 @@ public struct Raft: Sendable {
 
     // Follower only
     var forwarded: [ForwardedRead] = []
+    /// How long the leader's answers to forwarded reads have taken of late.
+    var forwardingTicks: Int = 0
     var installing: SnapshotMeta?
     /// The end of the last append that was answered, and the term of its leader.
-    var acknowledged: (term: UInt64, index: UInt64) = (0, 0)
+    var acknowledged: LogPosition = LogPosition(index: 0, term: 0)
     /// The state machine is of no use: nothing is applied until a snapshot has replaced it.
     public internal(set) var wantsSnapshot = false
     /// What this replica acknowledged and lost; see `LostTail` for what it refrains from.
@@ -63,6 +64,8 @@ public struct Raft: Sendable {
     /// An entry that the leader knows to be acknowledged by this replica, and that its log does not
     /// have: the log went back in time without a sign of damage. The shell ends such a replica.
     public internal(set) var forgottenIndex: UInt64?
+    /// This member has committed another history than its leader, and takes no part any more.
+    public internal(set) var hasConflict: Bool = false
 
     // Writes
     /// Number of the last write handed out.
@@ -74,6 +77,8 @@ public struct Raft: Sendable {
     var replacedNumber: UInt64 = 0
     /// Our own vote counts once this write is durable; nil while the vote is not handed out.
     var ballotNumber: UInt64?
+    /// The last write that changed the term or the vote.
+    var hardStateNumber: UInt64 = 0
     var writtenHardState: HardState
 
     var output = Output()
@@ -90,7 +95,9 @@ public struct Raft: Sendable {
         membership = Self.membership(initial.membership, in: log)
         precondition(
             term >= log.lastTerm, "term \(term) is older than the log's last, \(log.lastTerm)")
-        random = SeededRandom(seed: configuration.seed ^ configuration.id &* 0x9e37_79b9)
+        timeout = ElectionTimeout(
+            ticksMin: configuration.electionTicksMin,
+            seed: configuration.seed ^ configuration.id &* 0x9e37_79b9)
         writtenHardState = initial.hardState
         reported = LeaderChange(leader: 0, term: term, role: .follower)
         resetElectionTimer()
@@ -148,20 +155,20 @@ public struct Tally: Sendable, Hashable {
 }
 
 /// One member's answer in the election under way.
-struct Ballot: Sendable {
+struct Ballot: Sendable, Hashable {
     var member: UInt64
     var isGranted: Bool
 }
 
 /// A read of this shell that the leader was asked about.
-struct ForwardedRead: Sendable {
+struct ForwardedRead: Sendable, Hashable {
     var token: UInt64
     var ticks: Int
     var isSent: Bool
 }
 
 /// What gathers between two Readys.
-struct Output: Sendable {
+struct Output: Sendable, Hashable {
     var messages: [Message] = []
     var messagesAfterPersist: [Message] = []
     var reads: [Read] = []

@@ -1,15 +1,20 @@
 import Basics
 
+struct LogPosition: Sendable, Hashable {
+    var index: UInt64
+    var term: UInt64
+}
+
 /// The entries in memory, and how far each of them got.
 ///
 /// `offset <= applied <= handedToApply <= commit <= lastIndex`, and
 /// `handedToApply <= persisted <= handedToLog <= lastIndex`.
-struct RaftLog: Sendable {
+struct RaftLog: Sendable, Hashable {
     /// The entry before the first one kept.
     private(set) var offset: UInt64
     private(set) var offsetTerm: UInt64
     /// The log's files go back to behind this entry, `offset` at most.
-    private(set) var stored: (index: UInt64, term: UInt64)
+    private(set) var stored: LogPosition
     private(set) var entries: [Entry]
     private(set) var commit: UInt64
     /// Given to the shell to write.
@@ -23,7 +28,7 @@ struct RaftLog: Sendable {
     init(_ initial: Raft.InitialState) {
         offset = initial.snapshotIndex
         offsetTerm = initial.snapshotTerm
-        stored = (offset, offsetTerm)
+        stored = LogPosition(index: offset, term: offsetTerm)
         entries = initial.entries
         var previous = (index: offset, term: offsetTerm)
         for entry in entries {
@@ -64,6 +69,20 @@ struct RaftLog: Sendable {
     func isUpToDate(lastIndex index: UInt64, lastTerm term: UInt64) -> Bool {
         term > lastTerm || (term == lastTerm && index >= lastIndex)
             || Mutant.isOn(.votesForShorterLogs)
+    }
+
+    /// Whether a log with this term at this index must lack something that is committed here.
+    /// Beyond the committed entries in memory, it is only known that terms never fall.
+    func contradicts(index: UInt64, term other: UInt64) -> Bool {
+        if index < offset { return other > offsetTerm }
+        return index <= commit ? other != term(index) : other < term(commit) ?? 0
+    }
+
+    func contradicts(_ entry: Entry) -> Bool {
+        guard entry.index > offset, entry.index <= commit else {
+            return contradicts(index: entry.index, term: entry.term)
+        }
+        return entries[position(entry.index)] != entry
     }
 
     /// Entries from `first` on, in at most `bytesMax` bytes, but one at least if there is one.
@@ -139,7 +158,7 @@ struct RaftLog: Sendable {
 
     /// The log's files may begin behind this entry.
     mutating func released(through index: UInt64, term: UInt64) {
-        if index > stored.index { stored = (index, term) }
+        if index > stored.index { stored = LogPosition(index: index, term: term) }
     }
 
     /// Starts anew after a snapshot.
@@ -150,7 +169,7 @@ struct RaftLog: Sendable {
         entries = []
         offset = meta.index
         offsetTerm = meta.term
-        stored = (meta.index, meta.term)
+        stored = LogPosition(index: meta.index, term: meta.term)
         commit = meta.index
         handedToLog = meta.index
         persisted = meta.index

@@ -4,14 +4,14 @@ import Basics
 ///
 /// One heartbeat round confirms a batch and every batch before it: an answer to round n was given
 /// after all reads up to batch n had come in.
-struct ReadBatches: Sendable {
-    struct Request: Sendable {
+struct ReadBatches: Sendable, Hashable {
+    struct Request: Sendable, Hashable {
         /// The member whose shell waits.
         var from: UInt64
         var tokens: [UInt64]
     }
 
-    struct Batch: Sendable {
+    struct Batch: Sendable, Hashable {
         var number: UInt64
         /// Commit index when the batch was closed.
         var index: UInt64

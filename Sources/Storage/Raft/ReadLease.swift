@@ -6,7 +6,7 @@ import Basics
 /// (`Raft.keepsVote`). So for less than an election timeout after the leader asked a majority that
 /// then answered, nobody else can have been elected; if the clocks agree on how long that is
 /// (dissertation, 6.4.1).
-struct ReadLease: Sendable {
+struct ReadLease: Sendable, Hashable {
     /// When the newest round that a majority answered was begun.
     private var begun: UInt64?
     private var isBroken = false

@@ -33,8 +33,9 @@ public final class ReplicaReporter: Sendable {
 
     /// Why the replica does not serve current data; nil if it does. It names no key, user or peer.
     public var problem: String? {
-        if let progress { return progress }
         let status: ReplicaStatus = shared.status.withLock { $0 }
+        if status.hasConflict { return "conflict: it has committed writes that the leader lacks" }
+        if let progress { return progress }
         if shared.isStopping { return "stopping" }
         if status.isWaitingForReplacement {
             return "no data: it waits for `martlet store member replace`, or to be added"

@@ -185,6 +185,10 @@ final class ReplicaShell: ReplicaEnvironment {
 
     func store(_ version: ClusterVersion) throws(ReplicaFailure) { try directory.store(version) }
 
+    func noteConflict(_ reason: String) throws(ReplicaFailure) {
+        try directory.noteConflict(reason)
+    }
+
     func noteDivergence(_ reason: String) throws(ReplicaFailure) {
         try directory.noteDivergence(reason)
     }

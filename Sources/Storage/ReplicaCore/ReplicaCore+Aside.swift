@@ -12,7 +12,7 @@ extension ReplicaCore {
     private static let reminderMilliseconds: UInt64 = 5_000
     /// The number of requests whose answers nobody waits for. `AskedRequests` never counts this
     /// high.
-    private static let reminderNumber: UInt64 = .max
+    static let reminderNumber: UInt64 = .max
 
     private func hasSpaceAlarm(_ member: UInt64) -> Bool {
         cluster.alarms.contains(ClusterAlarm(memberID: member, kind: .noSpace))

@@ -22,7 +22,7 @@ extension ReplicaCore {
     ///
     /// A leader that was stopped, or is cut off, may have a successor, who ends leases by its own
     /// clock from its election on and knows of no renewal here. So a quorum must have confirmed the
-    /// leadership within an election timeout; a new leader gives two on top.
+    /// leadership since the request or within an election timeout; a new leader gives two on top.
     func answerLease(_ question: inout PendingQuestion) -> Bool {
         guard leases.isActive else { return false }
         if leases.leadership.isDue(now, settings.electionMilliseconds) {
@@ -30,7 +30,11 @@ extension ReplicaCore {
             leases.leadership.asked = (token, now)
             raft?.readIndex(token)
         }
-        guard leases.leadership.isFresh(now, settings.electionMilliseconds) else { return false }
+        let arrived: MonotonicTime = question.arrived ?? now
+        question.arrived = arrived
+        guard leases.leadership.covers(arrived, now, settings.electionMilliseconds) else {
+            return false
+        }
         switch question.question {
         case .leaseKeepAlive(let id):
             switch leases.lessor.keepAlive(id: id, now: now) {
@@ -106,12 +110,14 @@ extension ReplicaCore {
 
     /// Proposes the end of leases whose time is up, and tells followers of the remaining times.
     func expireLeases() {
-        guard leases.isActive, raft?.role == .leader, !isRenewalWaiting else { return }
+        guard leases.isActive, raft?.role == .leader else { return }
+        // Renewals from before the last proof have been answered.
+        guard let horizon = isRenewalWaiting ? leases.leadership.begun : now else { return }
         // In steps: with a tick, and the next ones when some of the last are applied, so that
         // clients' writes get between.
         let backlog = (self.raft?.lastIndex ?? 0) - keyspace.appliedIndex
         let limit = max(Self.revokesMin, Self.revokesMax - Int(clamping: backlog))
-        let expired = leases.lessor.expired(now: now, limit: limit)
+        let expired = leases.lessor.expired(now: horizon, limit: limit)
         var payloads = expired.map { Command.leaseRevoke(id: $0).encode() }
         let checkpoints = leases.lessor.checkpoints(now: now)
         if !checkpoints.isEmpty { payloads.append(Command.leaseCheckpoint(checkpoints).encode()) }

@@ -25,7 +25,6 @@ extension ReplicaCore {
             return .isMember(member, staysLearner: staysLearner)
         case .remove(let id):
             guard cluster.membership.contains(id) else { throw .memberNotFound }
-            try checkRemoval(of: [id])
             return .isGone(id)
         case .promote(let id):
             guard cluster.membership.contains(id) else { throw .memberNotFound }
@@ -65,7 +64,8 @@ extension ReplicaCore {
             ids.append(member.id)
             newcomers.append(member)
         }
-        guard Set(ids).count == ids.count else { throw .memberExists }
+        guard members.isUnique(by: \.name) else { throw .memberExists }
+        guard newcomers.isUnique(by: \.peerAddress) else { throw .peerURLExists }
         return .are(ids.sorted(), newcomers: newcomers)
     }
 
@@ -101,19 +101,23 @@ extension ReplicaCore {
         }
     }
 
-    /// As etcd's strict check: those who stay and run must be a majority of those who stay.
-    private func checkRemoval(of ids: [UInt64]) throws(StoreError) {
-        let staying = cluster.membership.voters.filter { !ids.contains($0) }
-        guard !ids.allSatisfy(cluster.membership.learners.contains) else { return }
-        let running = staying.count { $0 == memberID || environment.isUp($0) }
-        guard running > staying.count / 2 else { throw .notEnoughStarted }
+    /// Every change that this replica makes is proposed here. It does nothing while an earlier one
+    /// is open, and throws if the members would be left without a quorum or without a server.
+    private func propose(_ change: MembershipChange) throws(StoreError) {
+        guard let raft, raft.canChangeMembers else { return }
+        guard raft.keepsQuorum(after: change, isUp: { environment.isUp($0) }) else {
+            throw .notEnoughStarted
+        }
+        let staying: [UInt64] = raft.membership.applying(change).voters
         let hasServer: Bool = staying.contains {
             ($0 == memberID ? settings.leaderPriority : priority(of: $0)) >= 0
         }
-        guard hasServer else {
+        let isReplacing: Bool = if case .replace? = changes.task?.request { true } else { false }
+        guard hasServer || isReplacing || raft.membership.voters.allSatisfy(staying.contains) else {
             throw StoreError(
                 .failedPrecondition, "only witnesses would be left, and they serve no clients")
         }
+        _ = self.raft?.proposeMembership(change)
     }
 
     /// An id that no member ever had.
@@ -135,7 +139,7 @@ extension ReplicaCore {
             let name = member.id == memberID ? settings.name : peers.hellos[member.id]?.name
             guard let name, cluster.member(named: name) == nil else { continue }
             member.name = name
-            _ = raft?.proposeMembership(MemberTask.renewal(of: member, in: cluster.membership))
+            try? propose(MemberTask.renewal(of: member, in: cluster.membership))
             return
         }
     }
@@ -159,7 +163,15 @@ extension ReplicaCore {
         case .wait where task.deadline <= now, .propose where task.deadline <= now:
             changes.task = nil
             task.done(.failure(.timeout))
-        case .propose(let change): _ = self.raft?.proposeMembership(change)
+        case .propose(let change):
+            do throws(StoreError) { try propose(change) } catch {
+                // A new leader may not have heard from every member that runs.
+                let since: UInt64 = task.refusedAtTick ?? ticks
+                changes.task?.refusedAtTick = since
+                if error == .notEnoughStarted, ticks < since + 2 * electionTicks { return }
+                changes.task = nil
+                task.done(.failure(error))
+            }
         case .wait: break
         }
     }

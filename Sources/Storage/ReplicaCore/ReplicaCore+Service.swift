@@ -8,7 +8,8 @@ import Raft
 extension ReplicaCore {
     /// Whether requests are refused at once, instead of waiting for a leader.
     var isCutOff: Bool {
-        space.isAside || service.silentTicks >= silentTicksMax && !service.hasHeard
+        space.isAside || service.isConflictNoted
+            || service.silentTicks >= silentTicksMax && !service.hasHeard
     }
 
     /// Ticks and not time, so that a machine that stood still does not blame the others.
@@ -55,7 +56,7 @@ extension ReplicaCore {
             (service.isOut, service.isStarting) = (true, false)
             environment.publish(isOutOfService: true)
             keyspace.suspendWatches()
-            if isStateKnown, !space.isAside {
+            if isStateKnown, !space.isAside, !hasConflict {
                 settings.notice(
                     "out of service: no quorum for \(settings.silenceMillisecondsMax) ms")
             }
@@ -67,7 +68,7 @@ extension ReplicaCore {
 
     /// A read index was confirmed, or a write of this replica's was committed at this index.
     func noteCurrent(_ index: UInt64) {
-        guard service.isOut, !space.isAside else { return }
+        guard service.isOut, !space.isAside, !hasConflict else { return }
         service.silentTicks = 0
         service.resumeIndex = min(service.resumeIndex ?? index, index)
     }

@@ -11,7 +11,7 @@ extension ReplicaCore {
 
     /// Whether a thread that has other duties may begin a brief round with these inputs.
     public func isShort(_ inputs: [ReplicaInput]) -> Bool {
-        guard !isVersionUnsaved else { return false }
+        guard !isVersionUnsaved, hasConflict == service.isConflictNoted else { return false }
         var bytes: Int = 0
         for input in inputs {
             switch input {

@@ -110,13 +110,14 @@ extension ReplicaCore {
         guard header.clusterID == settings.clusterID, memberID != 0,
             let members = try? ClusterMembers(decoding: header.membership)
         else { return try environment.removeSnapshot(path) }
-        // A leader has all that an earlier one can send, and commits only by its own quorum.
-        if let raft, raft.role == .leader, term <= raft.term { return }
         let meta = SnapshotMeta(
             index: header.index, term: header.term, membership: members.membership)
         snapshots.received[header.index] = (path, header)
         raft?.step(
             Message(from: from, to: memberID, term: term, body: .installSnapshot(meta)))
+        guard hasConflict else { return }
+        // The next start might rebuild the keyspace from it.
+        if header.index != snapshots.markedIndex { try environment.removeSnapshot(path) }
     }
 
     /// Puts a peer's snapshot in the place of the keyspace and, unless `keepsLog`, of the log:

@@ -82,6 +82,7 @@ public final class ReplicaCore {
         if opened.isDivergent { divergence = Divergence() }
         readdress()
         if memberID != 0 { raft = Raft(raftConfiguration(), opened.initial) }
+        if opened.directory.hasConflict, !RaftMutant.isOn(.conflictForgotten) { raft?.withdraw() }
         // The log may not have been told of the newest file.
         let newest = (try? opened.directory.snapshotIndexes())?.last ?? 0
         snapshots.markedIndex = max(opened.initial.snapshotIndex, newest)
@@ -125,6 +126,7 @@ public final class ReplicaCore {
         try learn(version.stored)
         renewJoinToken()
         connect()
+        try noteConflict()
         try advanceDivergence()
         // A replica alone has no leader to wait for, but perhaps the lease of one that has left.
         let hasNoRival = raft?.isOnlyVoter == true && !settings.hasReadLeases
@@ -174,6 +176,7 @@ public final class ReplicaCore {
         // Its time was before the heartbeat that may be among the inputs.
         if owesTick, !space.isAside { raft?.tick(beats: false) }
         for input in inputs { try take(input) }
+        if !isBrief { try noteConflict() }
         submit()
         if tickTime >= clock.nextTick {
             if raft?.role == .leader {
@@ -300,6 +303,7 @@ public final class ReplicaCore {
         try compactWhenIdle()
         try packRecords()
         askForHashes()
+        remindOfConflict()
         try advanceDivergence()
         submitLateQuestions()
         if ticks % 5 == 0 { expireRequests() }
@@ -342,7 +346,8 @@ public final class ReplicaCore {
     /// In a new cluster one replica does not wait for an election timeout.
     private func campaignIfFirst() {
         guard settings.campaignsAtOnce, startedEmpty, let raft, raft.leader == 0,
-            raft.lastIndex == 0, raft.role == .follower || raft.role == .preCandidate
+            raft.lastIndex == 0, raft.vote == 0,
+            raft.role == .follower || raft.role == .preCandidate
         else { return }
         self.raft?.campaign()
     }
@@ -379,6 +384,7 @@ public final class ReplicaCore {
         status.alarms = cluster.alarms
         status.writeRefusal = writeRefusal
         status.isDivergent = divergence != nil
+        status.hasConflict = service.isConflictNoted
         status.isAside = space.isAside
         status.clusterVersion = version.stored
         environment.publish(status)

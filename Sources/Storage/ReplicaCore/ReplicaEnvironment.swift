@@ -75,6 +75,8 @@ public protocol ReplicaEnvironment: AnyObject, Sendable {
     func store(_ version: ClusterVersion) throws(ReplicaFailure)
     /// Notes durably that the state here is not the cluster's. `replaceKeyspace` ends that.
     func noteDivergence(_ reason: String) throws(ReplicaFailure)
+    /// Durably notes that the committed log conflicts with the leader's.
+    func noteConflict(_ reason: String) throws(ReplicaFailure)
     /// The orderly end: syncs the keyspace file, so that the next start trusts it.
     func closeCleanly(_ keyspace: Keyspace) throws(ReplicaFailure)
 

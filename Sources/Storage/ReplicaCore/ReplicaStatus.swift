@@ -24,6 +24,8 @@ public struct ReplicaStatus: Sendable, Hashable {
     public var isWaitingForReplacement = false
     /// The state here is not the cluster's: nothing is answered until the leader's has come.
     public var isDivergent = false
+    /// Its committed log conflicts with the leader's: it keeps its data, and serves nothing.
+    public var hasConflict: Bool = false
     /// The replica takes no part in Raft until it has space.
     public var isAside: Bool = false
 

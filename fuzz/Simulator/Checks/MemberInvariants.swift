@@ -26,6 +26,18 @@ public enum MemberInvariants {
         }
     }
 
+    /// A leader has appended a change. If voters go, it must reach a majority of those that stay.
+    public static func checkRemoval(
+        from before: Membership, to after: Membership, reaches: (UInt64) -> Bool
+    ) throws(Violation) {
+        let reached: [UInt64] = after.voters.filter(reaches)
+        if before.voters.allSatisfy(after.voters.contains) || reached.count > after.voters.count / 2
+        {
+            return
+        }
+        throw .correctness("a leader makes \(after.voters) the voters, and reaches only \(reached)")
+    }
+
     private enum Role { case voter, learner, joining }
 
     private static func outcome(

@@ -26,13 +26,10 @@ public struct Recording {
         run["settings"] = .string(world.scenario.description)
         run["steps"] = .number(world.steps)
         run["end"] = .number(world.now)
-        run["timeline"] = world.timeline.map(Self.json)
+        run["timeline"] = world.timeline?.json
         switch result {
         case .success(let outcome): run["undecided"] = .bool(outcome.undecided > 0)
-        case .failure(let violation):
-            run["violation"] = [
-                "kind": .string(violation.kind.rawValue), "message": .string(violation.message),
-            ]
+        case .failure(let violation): run["violation"] = violation.json
         }
         return ReportPage.html(run)
     }
@@ -87,23 +84,8 @@ public struct Recording {
             ]
         }
     }
+}
 
-    private static func json(_ timeline: Timeline) -> JSON {
-        let lanes: JSON = .list(timeline.lanes) { lane in
-            .list(lane) { time, state in
-                ["time": .number(time), "name": .string(state.name), "term": .number(state.term)]
-            }
-        }
-        let cuts: JSON = .list(timeline.cuts) { time, links in
-            ["time": .number(time), "links": .list(links) { [.number($0.from), .number($0.to)] }]
-        }
-        let phases: JSON = .list(timeline.phases) { ["time": .number($0), "name": .string($1)] }
-        let faults: JSON = .list(timeline.faults) { time, kind, replica in
-            [
-                "time": .number(time), "name": .string(kind.rawValue),
-                "summary": .string(kind.summary), "replica": .number(replica ?? 0),
-            ]
-        }
-        return ["lanes": lanes, "cuts": cuts, "phases": phases, "faults": faults]
-    }
+extension Violation {
+    var json: JSON { ["kind": .string(kind.rawValue), "message": .string(message)] }
 }

@@ -9,6 +9,7 @@ extension ReportPage {
         const lanes = run.timeline.lanes.map(spans);
         const cuts = spans(run.timeline.cuts).filter(cut => cut.links.length);
         const phases = spans(run.timeline.phases);
+        const members = spans(run.timeline.members);
         const faults = run.timeline.faults;
         const operations =
           run.operations.map(op => ({ ...op, time: op.callTime, end: op.endTime ?? run.end }));
@@ -18,7 +19,9 @@ extension ReportPage {
           operations[run.violation?.message.match(/(?:no place for \[|^operation )(\d+):/)?.[1]];
         const brokenAt = culprit?.end ?? run.end;
 
-        const seconds = (time, digits = 3) => `${(time / 1e6).toFixed(digits)} s`;
+        const seconds = (time, digits = 3) =>
+          run.path ? `step ${Math.min(run.steps, Math.floor(time / 1e6))}`
+            : `${(time / 1e6).toFixed(digits)} s`;
         const during = span => `${seconds(span.time)} to ${seconds(span.end)}`;
         const count = (n, noun) => `${n.toLocaleString("en")} ${noun}${n === 1 ? "" : "s"}`;
         const short = value => String(value).replace(/\.+$/, "…");
@@ -69,6 +72,8 @@ extension ReportPage {
         const kindOf = op =>
           op.outcome !== "ok" ? op.outcome : isRead(op.request) ? "read" : "write";
         const events = [
+          ...(run.path ?? []).map((text, i) => ({ time: (i + 1) * 1e6, text })),
+          ...members.map(({ time, name }) => ({ time, text: `committed members: ${name}` })),
           ...faults.map(fault => ({ ...fault, text: faultText(fault) })),
           ...run.timeline.cuts.slice(1).map(cut =>
             ({ ...cut, text: `network: ${cut.links.length ? cutText(cut) : "all links work"}` })),
@@ -117,7 +122,7 @@ extension ReportPage {
         }
 
         function drawAxis(bottom) {
-          const least = (view.end - view.time) * 80 / (width - left);
+          const least = Math.max(run.path ? 1e6 : 0, (view.end - view.time) * 80 / (width - left));
           const power = 10 ** Math.floor(Math.log10(least));
           const step = power * [1, 2, 5, 10].find(factor => factor * power >= least);
           const digits = Math.max(0, 6 - Math.floor(Math.log10(step)));
@@ -129,7 +134,7 @@ extension ReportPage {
         }
 
         function drawChart() {
-          const bottom = 90 + 38 * lanes.filter(lane => lane.length).length + 20 * clients.length;
+          const bottom = 122 + 38 * lanes.filter(lane => lane.length).length + 20 * clients.length;
           const name = (text, y) => shape(chart, "text", { x: 0, y }, text);
           width = Math.max(200, chart.clientWidth - 4);
           chart.replaceChildren();
@@ -147,7 +152,11 @@ extension ReportPage {
               [text, text.replace(/ |cut/g, "")]);
           }
           drawFaults(0, 50);
-          let y = 86;
+          name("members", 97);
+          for (const span of members.filter(inView)) {
+            bar(span, "members", 82, 22, `Committed: ${span.name}, ${during(span)}`, [span.name]);
+          }
+          let y = 118;
           lanes.forEach((lane, i) => {
             if (!lane.length) return;
             name(`replica ${i + 1}`, y + 17);
@@ -187,8 +196,19 @@ extension ReportPage {
           chart.scrollIntoView({ block: "nearest" });
         });
 
+        const row = (tag, cells) => element("tr", {}, ...cells.map(c => element(tag, {}, c)));
+
+        function showReplicas(time) {
+          const at = list => list.findLast(item => item.time <= time);
+          $("#replicas h2").textContent = `Replicas at ${seconds(time)}`;
+          $("#replicas table").replaceChildren(
+            row("th", ["replica", "state", "last term/index", "committed", "applied", "members"]),
+            ...run.timeline.logs.map(at).flatMap((log, i) => log ? [row("td",
+              [i + 1, stateText(at(lanes[i])), log.last, log.commit, log.applied, log.members])]
+              : []));
+        }
+
         function fill(noun, items, heads, cells) {
-          const row = (tag, cells) => element("tr", {}, ...cells.map(c => element(tag, {}, c)));
           const all = items.filter(inView), listed = all.slice(0, 300);
           $(`#${noun}s h2`).textContent = `${count(all.length, noun)} in view`
             + (listed.length < all.length ? `; zoom in for those after the first 300` : "");
@@ -202,6 +222,7 @@ extension ReportPage {
           view = { time, end: time + length };
           for (const node of $("#views").children) node.ariaPressed = node.textContent === name;
           drawChart();
+          showReplicas(name === "Violation" ? brokenAt : view.end);
           fill("event", events, ["event"], event => [event.text]);
           fill("operation", operations, ["id", "client", "replica", "request", "response"],
             op => [link(op), op.client, op.replica, requestText(op.request), answerText(op)]);
@@ -231,6 +252,7 @@ extension ReportPage {
             brush.remove();
             const isDrag = event.type === "pointerup" && Math.abs(event.clientX - down.clientX) > 5;
             if (isDrag) show(...range(event));
+            else showReplicas(Math.max(0, timeAt(down)));
           };
         };
         window.onresize = drawChart;
@@ -277,6 +299,16 @@ extension ReportPage {
           const stop = run.violation.kind === "liveness" && phases.at(-1).time;
           views.unshift(stop ? ["Violation", stop - 3e6, stop + 9e6]
             : ["Violation", brokenAt - 2e6, brokenAt + 5e5]);
+        }
+        if (run.path) {
+          document.title = $("h1").textContent = "raft-fuzz, exhaustive search";
+          $("#totals").textContent =
+            `${count(run.states, "state")} · a path of ${count(run.steps, "step")}`;
+          if (run.undecided) $("#verdict").textContent = "No violation; not finished";
+          $("#drawn h2").textContent = "Bounds";
+          $("#operations").hidden = true;
+          $(".columns").style.display = "block";
+          views.splice(0, views.length, ["Whole path", 0, run.end]);
         }
         $("#views").append(
           ...views.map(([name, from, to]) => button(name, () => show(from, to, name))));

@@ -31,16 +31,17 @@ enum ReportPage {
         <section id="violation" role="alert" hidden><h2></h2><p></p></section>
         <section>
           <nav><span id="views"></span><span id="moves"></span>
-            <small>Drag to zoom. Click a bar for its details.</small></nav>
+            <small>Drag to zoom. Click for details and log positions.</small></nav>
           <svg id="chart" role="img" aria-label="Replicas and clients over time"></svg>
           <div id="legend"></div>
         </section>
         <section id="details" aria-live="polite" hidden><h2></h2><pre></pre></section>
+        <section id="replicas"><h2></h2><table></table></section>
         <div class="columns">
           <section id="events"><h2></h2><div><table></table></div></section>
           <section id="operations"><h2></h2><div><table></table></div></section>
         </div>
-        <section><h2>What this seed drew</h2><p id="settings"></p></section>
+        <section id="drawn"><h2>What this seed drew</h2><p id="settings"></p></section>
         """
 
     private static let style: String = """
@@ -85,6 +86,7 @@ enum ReportPage {
         line.broke { stroke: var(--red); stroke-width: 2; stroke-dasharray: 5 3; }
         .columns { display: grid; gap: 0 10px; } .columns div { max-height: 360px; overflow: auto; }
         @media (min-width: 900px) { .columns { grid-template-columns: 1fr 2fr; } }
+        #replicas { overflow: auto; } .members { --fill: var(--line); }
         table { border-collapse: collapse; width: 100%; font-size: 13px; overflow-wrap: normal; }
         td, th { text-align: left; vertical-align: top; padding: 3px 12px 3px 0;
           border-bottom: 1px solid var(--line); }

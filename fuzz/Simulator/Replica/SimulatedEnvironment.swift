@@ -72,6 +72,9 @@ final class SimulatedEnvironment: ReplicaEnvironment, @unchecked Sendable {
             world.checkWritten(write.entries, replica.issued.term(at: first.index - 1), replica)
         }
         if case .install(let mark) = work { installing = mark.index }
+        if world.options.hasPlantedBug, case .write(let write) = work {
+            send(write.messages.filter(\.isAcknowledgement))
+        }
         replica.issued.apply(work)
         waiting.append(work)
         world.startLogBatch(replica)
@@ -208,6 +211,13 @@ final class SimulatedEnvironment: ReplicaEnvironment, @unchecked Sendable {
     func store(_ version: ClusterVersion) throws(ReplicaFailure) {
         world.checkVersion(version, storedBy: ownID)
         try replica.directory.store(version)
+    }
+
+    func noteConflict(_ reason: String) throws(ReplicaFailure) {
+        if world.violation == nil {
+            world.violation = .correctness("replica \(replica.number): \(reason)")
+        }
+        try replica.directory.noteConflict(reason)
     }
 
     func noteDivergence(_ reason: String) throws(ReplicaFailure) {

@@ -20,7 +20,7 @@ extension Simulation {
         environment.batch = batch
         let slowness = replica.diskSlowness * (isHealed ? 1 : scenario.diskSlowness)
         let sync = (scenario.syncMin + below(scenario.syncMax)) * slowness
-        replica.syncEnd = now + sync
+        replica.syncEnd = now + max(sync, self.slowness?.syncs[replica.number - 1] ?? 0)
         queue.add(.logDone(replica.number, epoch: replica.epoch), at: replica.syncEnd)
     }
 

@@ -24,7 +24,7 @@ extension Simulation {
 
     private func arrival(from: Int, _ to: Int) -> UInt64 {
         var time = max(now, network.clog(from, to)) + scenario.delayMin
-        time += below(scenario.delayMax)
+        time += below(scenario.delayMax) + (slowness?.delay ?? 0)
         if chance(per10000: scenario.latePer10000) { time += below(scenario.lateMax) }
         return time
     }
@@ -135,12 +135,20 @@ extension Simulation {
     }
 
     func traceMessage(_ message: Message, from replica: SimulatedReplica) {
-        guard options.trace != nil else { return }
-        var text = "\(message.body)"
-        if case .append(let index, let term, let entries, let commit) = message.body {
-            let names = entries.map { "\($0.term)/\($0.index)" }.joined(separator: " ")
-            text = "append after \(term)/\(index): [\(names)] commit \(commit)"
+        trace("\(message.from)->\(message.to) term \(message.term) \(message.body.text)")
+    }
+}
+
+extension Message {
+    var isAcknowledgement: Bool { if case .appended = body { true } else { false } }
+}
+
+extension Message.Body {
+    var text: String {
+        guard case .append(let index, let term, let entries, let commit) = self else {
+            return "\(self)"
         }
-        trace("\(message.from)->\(message.to) term \(message.term) \(text)")
+        let names: String = entries.map { "\($0.term)/\($0.index)" }.joined(separator: " ")
+        return "append after \(term)/\(index): [\(names)] commit \(commit)"
     }
 }

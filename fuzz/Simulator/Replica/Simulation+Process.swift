@@ -159,6 +159,7 @@ extension Simulation {
     func look(_ replica: SimulatedReplica) throws(Violation) {
         guard let process = replica.process else { return }
         try checkCore(process.core, replica)
+        guard !isHistoryForked else { return }
         try process.core.withRaft { raft throws(Violation) in
             try look(&raft, replica, process)
         }
@@ -169,6 +170,11 @@ extension Simulation {
     ) throws(Violation) {
         hash.add(UInt64(replica.number) << 56 ^ raft.term << 32 ^ raft.commitIndex)
         if raft.role != process.role {
+            if process.role == .candidate, raft.role == .preCandidate,
+                replica.durable.term < raft.term
+            {
+                throw .correctness("\(raft.id) gives up an election before its requests have left")
+            }
             process.role = raft.role
             trace("\(replica.number) is \(raft.role) of term \(raft.term)")
         }
@@ -187,6 +193,11 @@ extension Simulation {
                 max: replica.settings.inflightMessagesMax)
         }
         if process.membership != raft.membership {
+            if raft.hasCommittedInTerm, let before = process.membership {
+                try MemberInvariants.checkRemoval(from: before, to: raft.membership) {
+                    [id = raft.id] in $0 == id || process.environment.isUp($0)
+                }
+            }
             process.membership = raft.membership
             if raft.role == .leader, raft.membership != raft.appliedMembership,
                 scenario.faults.contains(.splitChange)
@@ -254,7 +265,7 @@ extension Simulation {
         _ keyspace: Keyspace, _ replica: SimulatedReplica
     ) throws(Violation) {
         // Not before somebody has met the damage who has to.
-        guard !replica.isRotten else { return }
+        guard !replica.isRotten, !isHistoryForked else { return }
         let state = keyspace.state
         guard case .success(let response) = keyspace.range(RangeRequest(.all)),
             case .success(let leases) = keyspace.leases()

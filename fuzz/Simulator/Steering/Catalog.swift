@@ -9,7 +9,7 @@ public enum Catalog {
         ("late", "packets arrive up to 3 s late, and out of order"),
         ("rush", "more clients come, and hardly pause"),
         ("drift", "clocks run up to 30% fast or slow"),
-        ("slowness", "all disks are slow"),
+        ("slowness", "all disks are slow; in the end links too, and the leader dies"),
     ]
 
     /// What seeds draw besides faults.
@@ -71,6 +71,7 @@ extension FaultKind {
         case .snapshotCut: "a snapshot transfer is interrupted"
         case .transfer: "leadership is transferred"
         case .churn: "members are added or removed"
+        case .rashChange: "the operator asks for members whose quorum needs one that is down"
         case .learner: "a learner is added"
         case .lostLearner: "a learner loses its data"
         case .removedJoiner: "a new member is removed before it votes"
@@ -83,7 +84,7 @@ extension FaultKind {
     var replicasMin: Int {
         switch self {
         case .isolateLeader, .oneWayLink, .bridge, .flap, .splitChange, .syncError, .bitRot,
-            .spareRot, .misdirectedWrite, .misread, .wrongState, .lostDirectory:
+            .spareRot, .misdirectedWrite, .misread, .wrongState, .lostDirectory, .rashChange:
             3
         case .partition, .oneWay, .isolate, .clog, .transfer, .move: 2
         default: 1

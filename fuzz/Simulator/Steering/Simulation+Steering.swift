@@ -63,6 +63,7 @@ extension Simulation {
     /// Called when the committed members have changed.
     func noteMemberChange(from old: Membership) {
         let new: Membership = committed.membership
+        coverage.noteReached(.memberChange, times: 1)
         if new.voters != old.voters { tookEffect(.churn, at: nil) }
         if new.learners.count - new.joining.count > old.learners.count - old.joining.count {
             tookEffect(.learner, at: nil)

@@ -10,7 +10,7 @@ extension Coverage {
     public var missing: [String] {
         var missing: [String] = []
         for fault in FaultKind.allCases {
-            if fault.strikesNewcomers {
+            if fault.sparesLeader {
                 let times = count(of: fault, .follower) + count(of: fault, nil)
                 if times == 0 { missing.append("\(fault) met nobody") }
             } else {
@@ -30,10 +30,10 @@ extension Coverage {
 }
 
 extension FaultKind {
-    /// Who is new, or behind, does not lead, and may not be a member yet.
-    fileprivate var strikesNewcomers: Bool {
+    /// Its victim does not lead, and may not be a member yet.
+    fileprivate var sparesLeader: Bool {
         switch self {
-        case .snapshotCut, .lostLearner, .removedJoiner: true
+        case .snapshotCut, .lostLearner, .removedJoiner, .rashChange: true
         default: false
         }
     }

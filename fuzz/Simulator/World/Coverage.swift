@@ -43,6 +43,12 @@ public struct Coverage: Sendable, Hashable {
         case servedInPartition
         /// A snapshot was taken of a keyspace with delta records.
         case snapshotOfDeltas
+        /// A quorum elected a leader and served while its disks and links were slow.
+        case servedWhileSlow
+        /// A change of members was committed.
+        case memberChange
+        /// A replica raised an alarm over writes that the operator had made the others lose.
+        case conflictAlarm
     }
 
     /// Row by fault in the order of `FaultKind.allCases`; then a number for each finding, and for
@@ -105,21 +111,20 @@ public struct Coverage: Sendable, Hashable {
         for position in counts.indices { counts[position] += other.counts[position] }
     }
 
-    /// A table, a line for each fault.
+    /// A table with a line for each fault that struck, and then what else happened.
     public var table: [String] {
-        let head = "fault".padded(18) + Self.roles.map { $0.padded(11) }.joined()
-        let rows = FaultKind.allCases.enumerated().map { row, fault in
-            let cells = Self.roles.indices.map { column in
-                "\(counts[row * Self.roles.count + column])".padded(11)
-            }
-            return fault.rawValue.padded(18) + cells.joined()
+        var lines: [String] = ["fault".padded(18) + Self.roles.map { $0.padded(11) }.joined()]
+        for (row, fault) in FaultKind.allCases.enumerated() {
+            let cells: ArraySlice<Int> = counts[(row * Self.roles.count)...].prefix(
+                Self.roles.count)
+            guard cells.contains(where: { $0 > 0 }) else { continue }
+            lines.append(fault.rawValue.padded(18) + cells.map { "\($0)".padded(11) }.joined())
         }
-        let findings = Finding.allCases.map { "\($0.rawValue) \(count(of: $0))" }
-        let reached = Reach.allCases.map { "\($0) \(count(of: $0))" }
-        return [head] + rows + [
-            "found: " + findings.joined(separator: ", "),
-            "reached: " + reached.joined(separator: ", "),
-        ]
+        let found = Finding.allCases.filter { count(of: $0) > 0 }.map { "\($0) \(count(of: $0))" }
+        let reached = Reach.allCases.filter { count(of: $0) > 0 }.map { "\($0) \(count(of: $0))" }
+        if !found.isEmpty { lines.append("found: " + found.joined(separator: ", ")) }
+        if !reached.isEmpty { lines.append("reached: " + reached.joined(separator: ", ")) }
+        return lines
     }
 }
 

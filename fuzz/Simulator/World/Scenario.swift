@@ -42,6 +42,14 @@ public struct Scenario: Sendable {
     var diskSlowness: UInt64 = 1
 
     public var faults: [FaultKind] = []
+    /// Every second fault is a change of members.
+    var isOfMembers: Bool = false
+    /// The run waits for all leases to end and for a calm minute, which takes most of its steps.
+    var isPatient: Bool = false
+    /// Slow disks and links outlast the other faults.
+    var staysSlow: Bool = false
+    /// At the very end, the operator restores a member under its old id.
+    var restoresOldID: Bool = true
 
     private var changesMembers: Bool { faults.contains(.churn) || faults.contains(.splitChange) }
 
@@ -82,7 +90,8 @@ public struct Scenario: Sendable {
         keys = 2 + random.below(6)
         drawSpeeds(&random)
         drawSettings(&random)
-        for fault in FaultKind.allCases where random.chance(fault.share, in: 100) {
+        for fault in FaultKind.allCases where fault.share > 0 && random.chance(fault.share, in: 100)
+        {
             faults.append(fault)
         }
         places = replicas
@@ -92,6 +101,26 @@ public struct Scenario: Sendable {
         hasReadLeases = random.chance(1, in: 2) && mayHaveReadLeases
         hasUsers = random.chance(1, in: 5)
         if random.chance(1, in: 3) { priorities = (0..<7).map { _ in Int8(random.below(4) - 1) } }
+        drawEmphasis(random)
+    }
+
+    /// From a generator of its own, so that a recorded seed keeps its other draws.
+    private mutating func drawEmphasis(_ origin: SeededRandom) {
+        var origin: SeededRandom = origin
+        var random = SeededRandom(seed: origin.next())
+        isPatient = random.chance(1, in: 10)
+        if random.chance(1, in: 8) { staySlow() }
+        isOfMembers = random.chance(1, in: 4)
+        guard isOfMembers else { return }
+        faults += [FaultKind.churn, .rashChange].filter { !faults.contains($0) }
+        places = max(places, min(7, replicas + 2))
+    }
+
+    /// The limits must let one sync of seconds carry all that comes in meanwhile.
+    private mutating func staySlow() {
+        staysSlow = true
+        leaveOut(["limits"])
+        (inflightMessagesMax, messageBytesMax) = (64, 1 << 20)
     }
 
     private mutating func drawSpeeds(_ random: inout SeededRandom) {
@@ -199,6 +228,7 @@ public struct Scenario: Sendable {
             faults = steering.faults
             leaveOut(Catalog.conditions.map(\.name))
             bringIn(steering.only, &random)
+            (isOfMembers, restoresOldID) = (false, false)
             faultInterval = min(faultInterval, 3_000 * electionMilliseconds)
             hasReadLeases = hasReadLeases && mayHaveReadLeases
             if replicas < steering.replicaRange.lowerBound { replicas = 3 }
@@ -216,7 +246,10 @@ public struct Scenario: Sendable {
         if names.contains("duplicates") { duplicatePer10000 = 300 + random.below(1_700) }
         if names.contains("late") { latePer10000 = 300 + random.below(2_700) }
         if names.contains("drift") { driftPerMille = [10, 100, 300][random.below(3)] }
-        if names.contains("slowness") { diskSlowness = UInt64(5 + random.below(20)) }
+        if names.contains("slowness") {
+            diskSlowness = UInt64(5 + random.below(20))
+            staySlow()
+        }
         if names.contains("rush") {
             rushingClients = 3 + random.below(5)
             thinkMax = UInt64(500 + random.below(5_000))
@@ -233,7 +266,8 @@ public struct Scenario: Sendable {
         if names.contains("late") { latePer10000 = 0 }
         if names.contains("rush") { rushingClients = 0 }
         if names.contains("drift") { driftPerMille = 0 }
-        if names.contains("slowness") { diskSlowness = 1 }
+        if names.contains("slowness") { (diskSlowness, staysSlow) = (1, false) }
+        if names.contains("lostDirectory") { restoresOldID = false }
         if names.contains("watchers") { watchers = 0 }
         if names.contains("limits") {
             inflightBytesMax = Limits.inflightBytesMax
@@ -275,6 +309,7 @@ public enum FaultKind: String, Sendable, CaseIterable {
     case learner, lostLearner, removedJoiner
     case defragment, move
     case isolateLeader, oneWayLink, bridge, flap, splitChange
+    case rashChange
 
     /// The faults of which it is a special case, and with which it is left out.
     fileprivate var general: [FaultKind] {
@@ -283,6 +318,7 @@ public enum FaultKind: String, Sendable, CaseIterable {
         case .oneWayLink: [.oneWay]
         case .bridge, .flap: [.partition]
         case .splitChange: [.partition, .churn]
+        case .rashChange: [.churn, .kill]
         default: []
         }
     }
@@ -298,6 +334,8 @@ public enum FaultKind: String, Sendable, CaseIterable {
         case .keyspaceRot, .lostDirectory, .churn, .removedJoiner, .spareRot, .wrongState: 20
         case .learner, .defragment: 30
         case .move: 20
+        // It comes with `Scenario.isOfMembers`.
+        case .rashChange: 0
         case .lostLearner: 70
         case .isolateLeader, .oneWayLink, .bridge, .flap, .splitChange: 10
         }

@@ -5,7 +5,12 @@ import ReplicaCore
 
 /// Clients, each with one operation at a time and a patience of its own.
 extension Simulation {
-    private static let patience: UInt64 = 2_000_000
+    private var requestMilliseconds: UInt64 {
+        slowness == nil
+            ? replicas[0].settings.requestMilliseconds : LastingSlowness.requestMilliseconds
+    }
+
+    private var patience: UInt64 { (requestMilliseconds + 500) * 1_000 }
 
     func startOperation(_ client: Int) {
         guard !areClientsStopped else { return }
@@ -26,7 +31,7 @@ extension Simulation {
         queue.add(
             .clientRequest(operation: number, replica: target),
             at: now + scenario.delayMin + below(scenario.delayMax))
-        queue.add(.clientTimeout(operation: number), at: now + Self.patience)
+        queue.add(.clientTimeout(operation: number), at: now + patience)
     }
 
     // MARK: At the replica
@@ -38,8 +43,7 @@ extension Simulation {
             return reply(operation, .failed(.noLeader))
         }
         guard live(number, replica.epoch, event) != nil else { return }
-        let deadline = replica.clock.time(at: now).advanced(
-            milliseconds: replica.settings.requestMilliseconds)
+        let deadline = replica.clock.time(at: now).advanced(milliseconds: requestMilliseconds)
         let world = OneThread(self)
         switch operations[operation].request {
         case .command:

@@ -26,6 +26,7 @@ extension Simulation {
         }
         try outlastPartition()
         network.heal()
+        try outlastSlowness()
         steadySince = now
         // A replica that returns with a newer term causes one more election.
         let quiet: UInt64 = max(healed + scenario.latestDelivery, now + 5_000_000)
@@ -46,13 +47,15 @@ extension Simulation {
         try go("damage is found") { self.replicas.allSatisfy { $0.isGone || !$0.isRotten } }
         try go("wrong states are found") { self.replicas.allSatisfy { $0.isGone || !$0.isWrong } }
         isDamageFound = true
-        if scenario.hasDefaultTimeouts { try rest(notBefore: quiet) }
+        if scenario.hasDefaultTimeouts {
+            if scenario.isPatient { try rest(notBefore: quiet) } else { try awaitPreferredLeader() }
+        }
         areClientsStopped = true
         try go("the replicas agree") { self.agree }
         try go("all are in service") {
             self.activeReplicas.allSatisfy { $0.process?.environment.isOutOfService != true }
         }
-        try go("leases end") { self.committed.model.leases.isEmpty }
+        if scenario.isPatient { try go("leases end") { self.committed.model.leases.isEmpty } }
         try go("the replicas agree again") { self.agree }
         for watcher in watchers { watcher.stream?.requestProgress() }
         try go("watchers have everything") { self.areWatchersUpToDate }
@@ -146,9 +149,9 @@ extension Simulation {
             electionMilliseconds: scenario.electionMilliseconds, standing: committed.model.leases)
     }
 
-    private func go(_ what: String, until isDone: () -> Bool) throws(Violation) {
+    func go(_ what: String, until isDone: () throws(Violation) -> Bool) throws(Violation) {
         let begun = now
-        while !isDone() {
+        while try !isDone() {
             try Liveness.check(what, since: begun, now: now)
             try step()
         }

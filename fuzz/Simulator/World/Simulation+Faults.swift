@@ -19,7 +19,10 @@ extension Simulation {
             network.unclog()
             return trace("the network heals")
         }
-        let choices = (isOvertime ? ledger.owed : scenario.faults).filter { $0 != .snapshotCut }
+        var choices = (isOvertime ? ledger.owed : scenario.faults).filter { $0 != .snapshotCut }
+        if scenario.isOfMembers, choices.contains(.churn), random.chance(1, in: 2) {
+            choices = [.churn] + choices.filter { $0 == .churn || $0 == .rashChange }
+        }
         guard !choices.isEmpty else { return }
         let fault = choices[random.below(choices.count)]
         let victim = drawVictim(of: fault)
@@ -41,10 +44,13 @@ extension Simulation {
             .wrongState, .lostDirectory, .churn:
             // After members were changed, the quorum may need everybody for a while.
             (scenario.replicas >= 3 && canSpareOne || fault == .keyspaceRot || fault == .churn)
-                && (lastChurn == 0 || now > lastChurn + 10_000_000)
+                && (lastChurn == 0 || now > lastChurn + 10_000_000 || fault == .churn)
                 && replicas.allSatisfy { $0.isSettled && !$0.isDamaged && !$0.isRotten }
                 && replicas.allSatisfy { !$0.files.isHarmedWhereUnused && !$0.isWrong }
                 && replicas.allSatisfy { !$0.hasLostTail && $0.files.syncsUntilFailure == nil }
+        case .rashChange:
+            isAllowed(.churn, victim) && canSpareOne && victim !== currentLeader
+                && victim.process?.core.raft?.isVoter == true
         case .splitChange: isAllowed(.churn, victim)
         case .isolateLeader, .oneWayLink, .flap: mayCutForAWhile && victim === currentLeader
         case .bridge: mayCutForAWhile
@@ -136,6 +142,7 @@ extension Simulation {
         case .lostLearner: loseLearner(victim)
         case .removedJoiner: removeJoiner(victim)
         case .churn, .splitChange: if random.chance(1, in: 2) { try grow() } else { shrink(victim) }
+        case .rashChange: beginRashChange(victim)
         case .defragment: askToDefragment(victim)
         case .move: move(victim)
         case .snapshotCut: break

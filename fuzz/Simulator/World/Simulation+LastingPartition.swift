@@ -50,7 +50,7 @@ extension Simulation {
 
     /// Whether those of the replicas that run with all their data are a quorum, both of the
     /// committed members and of the members in each of their logs.
-    private func isWorkingQuorum(_ numbers: [Int]) -> Bool {
+    func isWorkingQuorum(_ numbers: [Int]) -> Bool {
         // The simulator withholds a diverged replica's answers and snapshots, and the alarm CORRUPT
         // refuses writes on purpose.
         guard corruptSince == nil, !replicas.contains(where: \.isWrong) else { return false }

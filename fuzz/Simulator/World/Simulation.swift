@@ -14,6 +14,8 @@ public final class Simulation {
         /// Events before the cluster is healed.
         public var steps = 8_000
         public var steering: Steering = Steering()
+        /// The simulated log sends acknowledgements before its sync, for a checker to catch.
+        public var hasPlantedBug: Bool = false
         /// The run ends before this step, in or after which it is known to crash.
         public var crashStep: Int?
         /// Where replicas keep their directories; made and removed by the caller.
@@ -28,6 +30,8 @@ public final class Simulation {
 
     public struct Outcome: Sendable, Hashable {
         public var steps: Int
+        /// Of these, while faults struck or lasted.
+        public var faultSteps: Int
         public var hash: UInt64
         /// Operations that clients completed.
         public var operations: Int
@@ -52,6 +56,7 @@ public final class Simulation {
     var queue = EventQueue<SimulationEvent>()
     var now: UInt64 = 0
     var steps = 0
+    var faultSteps: Int = 0
     var hash = TraceHash()
     var network: Network
     var replicas: [SimulatedReplica] = []
@@ -70,8 +75,11 @@ public final class Simulation {
     var committed = CommittedLog()
     var leaseOracle: LeaseOracle
     var commandTimes = CommandTimes()
-    /// Set while a partition lasts beyond the other faults.
+    /// Set while a partition or slowness lasts beyond the other faults.
     var quorumService: QuorumService?
+    var slowness: LastingSlowness?
+    /// The operator has destroyed committed entries, so there is no one history to check any more.
+    var isHistoryForked: Bool = false
     /// When entries were first applied, by index - 1: positions in the history.
     var appliedPositions: [Int] = []
 
@@ -134,12 +142,13 @@ public final class Simulation {
         try runWithFaults()
         try converge()
         let undecided = try checkHistory()
+        try restoreUnderOldID()
         for replica in replicas {
             let repeated = Int(replica.settings.metrics.proposalsRepeated.value)
             coverage.noteReached(.repeatedWrite, times: repeated)
         }
         return Outcome(
-            steps: steps, hash: hash.value,
+            steps: steps, faultSteps: faultSteps, hash: hash.value,
             operations: clients.reduce(0) { $0 + $1.successes }, undecided: undecided,
             milliseconds: now / 1000, calmMilliseconds: calmMilliseconds,
             members: committed.membership.voters.count,
@@ -206,7 +215,11 @@ public final class Simulation {
     func step() throws(Violation) {
         steps += 1
         try stopBeforeCrash()
-        defer { timeline?.observe(activeReplicas, network, now: now) }
+        if !isHealed || quorumService != nil || isHistoryForked { faultSteps += 1 }
+        defer {
+            timeline?.observe(activeReplicas, network, now: now)
+            timeline?.note(committed: committed.membership, now: now)
+        }
         let due = queue.nextTime ?? .max
         if let replica = nextRound(before: due) {
             now = max(now, replica.roundAt)
@@ -220,7 +233,7 @@ public final class Simulation {
             hash.add(now)
             try handle(event)
         }
-        if let violation { throw violation }
+        if let violation, !isHistoryForked { throw violation }
     }
 
     private func stopBeforeCrash() throws(Violation) {
@@ -280,7 +293,9 @@ public final class Simulation {
         case .flap(let one, let other, let heals): flap(one, other, heals: heals)
         case .memberChangeBegun(let leader): splitDuringChange(replicas[leader - 1])
         case .directoryLost(let number): try directoryLost(replicas[number - 1])
+        case .rashChange(let number): askToRely(on: replicas[number - 1])
         case .fault: try injectFault()
+        case .operatorLooks where isHistoryForked, .watchAnswer where isHistoryForked: break
         case .operatorLooks: try operatorLooks()
         case .operatorHeard(let number, let isDone): operatorHeard(number, isDone)
         default: try handleClient(event)

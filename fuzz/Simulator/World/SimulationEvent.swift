@@ -24,6 +24,7 @@ enum SimulationEvent: Sendable {
     case flap(Int, Int, heals: Int)
     case memberChangeBegun(leader: Int)
     case directoryLost(Int)
+    case rashChange(Int)
     case fault
     case operatorLooks
     case operatorHeard(Int, isDone: Bool)

@@ -30,6 +30,8 @@ struct MemberTask {
     /// nil until what earlier changes did is applied: the request is checked against that, so that
     /// no name or address is taken twice.
     var goal: Goal?
+    /// When the guard first refused a step.
+    var refusedAtTick: UInt64?
     let deadline: MonotonicTime
     let done: @Sendable (Result<Int64, StoreError>) -> Void
 

@@ -28,6 +28,9 @@ public struct ReplicaDirectory: Sendable {
     public var failed: String { path + "/failed" }
     /// There while the state here is known to be another than the cluster's.
     public var diverged: String { path + "/diverged" }
+    /// There once the committed log here was found to conflict with a leader's.
+    private var conflict: String { path + "/conflict" }
+    var hasConflict: Bool { FileSystem.exists(conflict) }
     /// Locked by the process that uses the directory.
     public var lock: String { path + "/lock" }
 
@@ -99,6 +102,12 @@ public struct ReplicaDirectory: Sendable {
     /// From now on the state here is not shown, until the leader's has taken its place.
     public func noteDivergence(_ reason: String) throws(ReplicaFailure) {
         try FileSystem.replace(diverged, Array("\(reason)\n".utf8))
+        try FileSystem.syncDirectory(path)
+    }
+
+    /// From now on no start takes part in the cluster, so nothing replaces the data here.
+    public func noteConflict(_ reason: String) throws(ReplicaFailure) {
+        try FileSystem.replace(conflict, Array("\(reason)\n".utf8))
         try FileSystem.syncDirectory(path)
     }
 

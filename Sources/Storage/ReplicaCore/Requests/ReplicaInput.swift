@@ -91,6 +91,8 @@ public struct PendingQuestion: Sendable {
     public var done: @Sendable (Result<Int64, StoreError>) -> Void
     /// What was committed when it was first asked of this leader.
     var committed: UInt64?
+    /// When this replica first looked at it as a leader.
+    var arrived: MonotonicTime?
 
     public init(
         question: PeerQuestion, deadline: MonotonicTime,

@@ -6,6 +6,8 @@ struct ServiceWatch {
     var isOut: Bool = false
     /// Out of service only because it has not met its cluster since it started.
     var isStarting: Bool = false
+    /// Out of service for good, and this process has said why.
+    var isConflictNoted: Bool = false
     /// While out of service: an entry that a quorum has shown to be the newest. Not applied yet.
     var resumeIndex: UInt64?
 
