@@ -43,7 +43,7 @@ extension StateSearch {
         throw .liveness("they are a quorum and elect no leader")
     }
 
-    /// One member times out, and all messages arrive in order. Returns whether any leader committed:
+    /// One member times out, and all messages arrive in order. True if any leader committed:
     /// the candidate may commit its own removal, and hand over.
     func campaign(_ candidate: Int, in state: inout SearchState) throws(Violation) -> Bool {
         var queue: [UInt32] = try give(moves.number(.timeout), to: candidate, in: &state)
