@@ -99,6 +99,8 @@ extension Keyspace {
     {
         try Self.onFiles { () throws(FileError) in try Files.makeDirectory(scratch, mode: 0o700) }
         backlog.withLock { $0 = Backlog() }
+        // The copy would keep them. None are taken while there is a backlog.
+        try releaseAllSpares(in: old)
         try lmdb { () throws(LMDBError) in try old.copy(to: scratch) }
         var own = Options()
         (own.mapBytes, own.inMapBytesMax) = (options.mapBytes, options.inMapBytesMax)

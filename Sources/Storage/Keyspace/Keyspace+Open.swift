@@ -26,7 +26,7 @@ extension Keyspace {
         if names.contains(where: { TableName(rawValue: $0) != nil }) { return }
         // In a torn keyspace, any page may stand where the list of tables should be.
         let count = Int(clamping: newest.main.entries)
-        if Tables.names.count...Tables.names.count + 1 ~= count, names.count != count,
+        if Tables.names.count...Tables.names.count + 2 ~= count, names.count != count,
             (try? PageAudit(file, newest))?.unclaimedPages != 0
         {
             throw KeyspaceError(.corrupt, "\(path): the page that lists its tables is lost")

@@ -77,12 +77,14 @@ public final class Keyspace: Sendable {
     private let damageNote: DamageNote
     let crashCount: CrashCount?
     let packer: Packer
+    let spares: Monitor<Spares>
     /// Set while an event loop applies entries, which must not write to the file in bulk.
     public let isOnEventLoop: Locked<Bool> = Locked(false)
 
     private init(
         _ directory: String, _ options: Options, _ environment: Environment, _ tables: Tables,
-        _ stored: StoredState, _ auth: AuthSnapshot, _ crashCount: CrashCount?
+        _ stored: StoredState, _ auth: AuthSnapshot, _ crashCount: CrashCount?,
+        _ sparePages: SparePages
     ) {
         self.crashCount = crashCount
         self.directory = directory
@@ -90,6 +92,8 @@ public final class Keyspace: Sendable {
         damageNote = DamageNote(options.onDamage)
         readers = ReaderPool(environment, tables, damageNote)
         packer = Packer(readers, options)
+        let policy = SparePolicy(appliedIndex: stored.state.appliedIndex)
+        spares = Monitor(Spares(pages: sparePages, policy: policy))
         hub = WatchHub(readers, stored.state, options, auth)
         compactionWaiters = CompactionWaiters(reached: stored.compactDone)
         self.stored = Locked(stored)
@@ -113,16 +117,18 @@ public final class Keyspace: Sendable {
         let transaction = try lmdb { () throws(LMDBError) in try environment.beginWrite() }
         let found: Tables?
         let tables: Tables
+        let spares: SparePages
         do throws(LMDBError) {
             found = unsafe try Tables(in: transaction.view)
             tables = try Tables(creatingIn: transaction)
+            spares = try SparePages(in: transaction)
         } catch {
             throw KeyspaceError(error)
         }
         let stored = try load(transaction, tables, found: found)
         let auth = try loadAuth(transaction, tables)
         do throws(LMDBError) { try transaction.commit() } catch { throw KeyspaceError(error) }
-        return Keyspace(directory, options, environment, tables, stored, auth, crashCount)
+        return Keyspace(directory, options, environment, tables, stored, auth, crashCount, spares)
     }
 
     public var state: State { stored.withLock { $0.state } }
@@ -154,7 +160,7 @@ public final class Keyspace: Sendable {
         UInt64(clamping: fileUsage().bytesInUse).saturatingAdd(replacedBytes)
     }
 
-    /// The free part of the file that no reader holds.
+    /// The free part of the file that no reader holds, without the spare pages.
     public func reusableBytes() -> Int64 {
         guard let environment = readers.environment,
             let bytes = try? environment.reusableBytes()

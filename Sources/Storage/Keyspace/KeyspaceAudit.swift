@@ -84,7 +84,9 @@ public struct KeyspaceAudit {
         for (name, tree) in file.tables(meta, { _ in }) {
             let table: TableName? = TableName(rawValue: name)
             let isPacked: Bool = name == Tables.packedName
+            let isSpare: Bool = name == SparePages.tableName
             unsafe try pages.check(tree) { key, value in
+                if isSpare, unsafe !SparePages.isIntact(key, value) { return "a stale spare page" }
                 do throws(KeyspaceError) {
                     if let table { unsafe try add(key, value, in: table) }
                     if isPacked { unsafe try addPacked(key, value) }

@@ -36,7 +36,7 @@ import Glibc
 
     let handle: OpaquePointer
     public let path: String
-    private let pageBytes: Int
+    let pageBytes: Int
     private let descriptor: Int32
     /// Belongs to the one writer. nil if nothing is changed in the map.
     private let room: UnsafeMutablePointer<FileRoom>?
@@ -117,6 +117,9 @@ import Glibc
         return unsafe (info.me_last_pgno + 1) * pageBytes
     }
 
+    /// The number of pages that were ever used.
+    public func usedPages() throws(LMDBError) -> Int { try usedBytes() / pageBytes }
+
     private func trim() throws(LMDBError) {
         guard let room = unsafe room else { return }
         unsafe try room.pointee.trim(usedBytes: try usedBytes())
@@ -162,6 +165,16 @@ import Glibc
         let oldest = try oldestRead()
         let read = try beginRead()
         return unsafe try read.view.freePages(before: oldest) * pageBytes
+    }
+
+    /// The free pages that the next transaction can use. Counting stops once `limit` is reached.
+    ///
+    /// - Parameter isExact: false also counts those that readers hold, which is much faster.
+    public func readyPages(upTo limit: Int, isExact: Bool) throws(LMDBError) -> Int {
+        let oldest: UInt = isExact ? try oldestRead() : .max
+        let read = try beginRead()
+        let last = UInt(unsafe mdb_txn_id(read.view.handle))
+        return unsafe try read.view.freePages(before: min(oldest, last), upTo: limit)
     }
 
     /// The transaction whose state the slowest reader sees; the highest number if nobody reads.

@@ -95,6 +95,8 @@ public struct PageAudit {
         }
         if isLeaf {
             entries += UInt64(nodes.count)
+            let overflowing: [Node] = nodes.filter { $0.number & Self.overflowFlag != 0 }
+            file.readAhead(overflowing.map { unsafe $0.data.loadUnaligned(as: UInt64.self) })
             for node in nodes {
                 if let reason = unsafe try take(node, visit) { throw damage(number, reason) }
             }

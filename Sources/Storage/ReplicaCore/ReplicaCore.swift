@@ -299,6 +299,7 @@ public final class ReplicaCore {
         releaseLog()
         try compactWhenIdle()
         try packRecords()
+        try adjustSpares()
         askForHashes()
         try advanceDivergence()
         submitLateQuestions()

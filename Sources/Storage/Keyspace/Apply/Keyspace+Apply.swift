@@ -79,6 +79,7 @@ extension Keyspace {
             throw KeyspaceError(.inputOutput, "the keyspace is closed")
         }
         let began = MonotonicTime.now()
+        try releaseSpares(for: batch, in: environment)
         let transaction = try lmdb { () throws(LMDBError) in
             try environment.beginWrite(fillsAhead: !isOnEventLoop.withLock { $0 })
         }
