@@ -14,6 +14,7 @@ RAFT_FUZZ = """
 CLUSTER_FUZZ = "57 1076 25650811 25651518 25652328 45764343 45764377 2912290235"
 CONTROLLER_COMPARE = "58"
 NODE_COMPARE = "48 11512 38954 38995"
+REQUEST_COMPARE = "1476690472"
 DRILL = "1 2 16 18 29"
 LIVED_IN_UNDO = "9 282376"
 
@@ -29,6 +30,9 @@ REPLAYS: list[tuple[str, str, Needs]] = [
     ("cluster-fuzz", one_by_one("cluster-fuzz", CLUSTER_FUZZ), "programs"),
     ("controller-compare", f"tools/controller-compare --seed {CONTROLLER_COMPARE}", "clients"),
     ("node-compare", f"tools/node-compare --seed {NODE_COMPARE}", "root"),
+    *((f"request-compare {seed}",
+       f"{{python}} tools/request-compare --seed {seed} --requests 2000", "clients")
+      for seed in REQUEST_COMPARE.split()),
     *((f"drill {seed}", f"tools/drill --jobs 4 --seed {seed}", "root")
       for seed in DRILL.split()),
     *((f"undo {seed}", f"tools/lived-in --campaign undo --seed {seed}", "root")
