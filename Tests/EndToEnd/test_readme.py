@@ -37,7 +37,7 @@ NOT_RUN = {
 ANSWERS = {
     "tools/up --runtime containerd --nodes 2 # installs, builds and runs a cluster until Ctrl-C":
         "^ready: 3 replicas, 2 nodes; next: ",
-    'export PATH="$PWD/.build/release:$PATH" KUBECONFIG="$PWD/.martlet/kubeconfig" ETCDCTL_API=3':
+    'export PATH="$PWD/.build/release:$PATH" KUBECONFIG="$PWD/.martlet/kubeconfig"':
         r"\A\Z",
 
     "kubectl get nodes": "^node-1 +Ready",

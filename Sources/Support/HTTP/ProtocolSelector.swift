@@ -1,3 +1,4 @@
+import Glibc
 import Logging
 import NIOCore
 import NIOSSL
@@ -79,6 +80,13 @@ final class ProtocolSelector: ChannelInboundHandler, RemovableChannelHandler {
     }
 
     func errorCaught(context: ChannelHandlerContext, error: any Error) {
+        // gRPC clients drop connections that they find they do not need, and so do TCP probes.
+        let code: CInt? = (error as? IOError)?.errnoCode
+        if code == ECONNRESET || code == EPIPE || (error as? NIOSSLError) == .uncleanShutdown
+            || "\(error)".contains("EOF during handshake")
+        {
+            return context.close(promise: nil)
+        }
         let address = context.remoteAddress.map { "\($0)" } ?? "a peer"
         let what = isTLS ? "TLS" : "connection"
         server.log.warning("\(what) from \(address): \(TLSFailure.text(error)); closing")
