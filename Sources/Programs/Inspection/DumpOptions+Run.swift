@@ -30,6 +30,9 @@ extension DumpOptions {
         } catch {
             output.flush()
             Output.complain("martlet-dump: \(error)")
+            if !hex, [.get, .history].contains(action), operands[0].hasPrefix("0x") {
+                Output.complain("martlet-dump: for a key in hexadecimal, add --hex")
+            }
             return 2
         }
     }
@@ -37,7 +40,7 @@ extension DumpOptions {
     /// Returns whether damage was met.
     private func show(_ place: Place, _ output: Output) throws -> Bool {
         let values: ValueReader = try valueReader(place)
-        let operand = Bytes((operands.first ?? "").utf8)
+        let operand: Bytes = namedKey ?? []
         if action == .repair {
             try RepairReport(place, target: operands[0], isAgreed: yes).write(to: output)
             return false
@@ -45,15 +48,17 @@ extension DumpOptions {
         if action == .log {
             let filter = LogReport.Filter(
                 range: indexRange ?? 0 ... .max, term: term, type: type,
-                key: key.map { Bytes($0.utf8) }, limit: limit)
+                key: namedKey, limit: limit)
             return try LogReport(place, filter, values: noValues ? nil : values).write(to: output)
         }
         let source = try Source(place, goal: revision)
         switch action {
         case .stat: if try StatReport(source).write(to: output) { return true }
+        case .keys where deleted:
+            try DeletedKeysReport(source: source, prefix: operand, limit: limit).write(to: output)
         case .keys:
-            try KeysReport(source, prefix: operand, limit: limit, revision: revision)
-                .write(to: output)
+            let report = KeysReport(source, prefix: operand, limit: limit, revision: revision)
+            try operands.isEmpty ? report.writeGroups(to: output) : report.writeKeys(to: output)
         case .get:
             try ObjectReport(source: source, key: operand, values: values, format: format)
                 .write(to: output, revision: revision)

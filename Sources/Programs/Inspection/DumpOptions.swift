@@ -35,6 +35,12 @@ struct DumpOptions: ParsableArguments {
         help: "Show at most so many (keys, history, objects, diff, compare, log, leases, export).")
     var limit: Int = .max
 
+    @Flag(help: "List the keys that were deleted since the last compaction (keys).")
+    var deleted: Bool = false
+
+    @Flag(help: "KEY, PREFIX or --key is hexadecimal, as keys that are not text are printed.")
+    var hex: Bool = false
+
     @Flag(help: "One JSON document per line instead of text.")
     var json = false
 
@@ -102,6 +108,22 @@ struct DumpOptions: ParsableArguments {
             throw ValidationError("--namespace takes the name of a namespace")
         }
         try refuseIdleOptions()
+        if deleted, revision != 0 { throw ValidationError("--deleted or --revision, not both") }
+        if hex, namedKey == nil {
+            throw ValidationError("--hex needs a key or prefix of two hexadecimal digits a byte")
+        }
+    }
+
+    /// KEY, PREFIX or `--key`. Nil if there is none, or if it is not what `--hex` says.
+    var namedKey: [UInt8]? {
+        guard let text: String = key ?? operands.first else { return nil }
+        guard hex else { return Array(text.utf8) }
+        let digits: Substring = text.trimmingPrefix("0x")
+        let values: [Int] = digits.compactMap(\.hexDigitValue)
+        guard values.count == digits.utf8.count, values.count % 2 == 0 else { return nil }
+        return stride(from: 0, to: values.count, by: 2).map { (place: Int) -> UInt8 in
+            UInt8(values[place] << 4) | UInt8(values[place + 1])
+        }
     }
 
     private func refuseIdleOptions() throws {
@@ -122,6 +144,8 @@ struct DumpOptions: ParsableArguments {
             ("--namespace", namespace != nil, [.objects]),
             ("--all-namespaces", allNamespaces, [.objects]),
             ("--output", format != nil, [.get, .objects]),
+            ("--deleted", deleted, [.keys]),
+            ("--hex", hex, [.keys, .get, .history, .export, .log]),
             ("--no-values", noValues, [.history, .compare, .log]),
         ]
         for option in forValues + others where option.isGiven && !option.actions.contains(action) {

@@ -13,7 +13,7 @@ package struct DumpCommand: ParsableCommand {
             data is shown, and the exit code is 1.
 
               stat             sizes, revisions, log; keys and dead space by prefix
-              keys [PREFIX]    keys and bytes by prefix; with PREFIX the keys themselves
+              keys [PREFIX]    keys and bytes by prefix; with PREFIX or --deleted the keys
               get KEY          one key, now or at --revision
               history KEY      every retained change of a key, with its value
               objects [TYPE]   Kubernetes objects; also TYPE,TYPE and TYPE/NAME

@@ -42,6 +42,10 @@ package struct ClusterHealth: Sendable {
 
     /// A part that cannot be asked gives a failed check, not an error.
     package func checks() async -> [Check] {
+        guard host != nil || layout.holdsAllReplicas else {
+            let detail: String = "is a store member with etcd's flags; ask `martlet store status`"
+            return [Check(name: "cluster", isHealthy: false, detail: detail)]
+        }
         guard let running = RunningSupervisor(lockPath: directory.lockPath) else {
             let command: String =
                 host.map { "systemctl start martlet-\($0.identity.role)" } ?? "martlet start"

@@ -29,6 +29,10 @@ package struct LocalCluster {
     package var flags: RememberedFlags?
     /// Whether a restore decides the number of replicas, and of nodes, because no flag did.
     package var restoresCounts: (replicas: Bool, nodes: Bool) = (false, false)
+    /// Whether a store is to become a Kubernetes cluster.
+    package var addsKubernetes: Bool = false
+    /// A flag that was given, and that a store alone cannot follow.
+    package var kubernetesFlag: String?
 
     package init(directory: DataDirectory, shape: ClusterShape) {
         self.directory = directory
@@ -54,6 +58,9 @@ package struct LocalCluster {
             restore, in: directory, isJoined: false,
             options: HostOptions(kubernetes, backups: backups))
         if let restored { try finish(restored) }
+        if try directory.holdsOnlyAStore(), try directory.readLayout().holdsAllReplicas {
+            try keepStore()
+        }
         try directory.ignoreInGit(wholly: isOwnFolder)
         try supervise()
     }
@@ -64,6 +71,7 @@ package struct LocalCluster {
                 shape.replicaCount = count
             }
             if restoresCounts.nodes, let count = restored.nodeCount { shape.nodeCount = count }
+            if restored.isStoreOnly { try keepStore() }
             _ = try RuntimeSettings.resolve(runtime, in: directory)
             try prepareSettings(isRestored: true)()
             try restored.seed(shape)

@@ -36,6 +36,8 @@ public struct Restore: Sendable {
         /// That of the first one behind them, if a time was asked for. Far from it, the clock was
         /// set.
         public var nextMilliseconds: UInt64?
+        /// What was added to the revision.
+        public var bump: Int64 = 0
         /// What the person should know.
         public var notes: [String] = []
     }
@@ -66,7 +68,7 @@ public struct Restore: Sendable {
                     clusterID: clusterID, createdMilliseconds: WallTime.nowMilliseconds()),
                 to: path)
         }
-        prepared.path = path
+        (prepared.path, prepared.bump) = (path, bump)
         return prepared
     }
 

@@ -237,6 +237,7 @@ struct ServerCommand: AsyncParsableCommand {
         options.hasReadLeases = readLeases
         voter.apply(to: &options)
         guard let layout = try await member.layOut(options, log, until: stop) else { return nil }
+        options.quotaBytes = try QuotaAllowance(member.directory).added(to: options.quotaBytes, log)
         return ServerProcess(
             directory: member.directory, layout: layout, replica: try member.own(in: layout),
             log: log, link: link,

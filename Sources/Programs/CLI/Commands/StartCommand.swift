@@ -107,6 +107,7 @@ struct StartCommand: ParsableCommand {
         try resume(remembered)
         let kept: [String] = remembered.flags(
             except: RememberedFlags.names(in: given).union(own.forget)
+                .union(given.contains("--no-store-only") ? ["store-only", "plaintext"] : [])
                 .union(own.kindConfig == nil ? [] : KindConfig.listFlags))
         var arguments: [String] = ["up", "--data-dir", directory.path] + flags
         arguments += try named?.withoutChosenPorts(kept) ?? kept
@@ -115,6 +116,9 @@ struct StartCommand: ParsableCommand {
         let picksRuntime: Bool =
             !directory.hasLayout && up.runtime.runtime == nil && up.restore.restore == nil
             && !up.storeOnly && up.nodes != 0
+        if own.forget.contains("store-only"), !up.storeOnly, !up.noStoreOnly {
+            arguments.append("--no-store-only")
+        }
         if picksRuntime { arguments.append("--runtime=containerd") }
         try Files.ensureDirectory(directory.path, mode: 0o700)
         let ports: [String] = try named?.choosePorts(besides: expanded) ?? []

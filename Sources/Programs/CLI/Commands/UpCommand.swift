@@ -89,6 +89,9 @@ struct UpFlags: ParsableArguments {
     @Flag(help: "Run only the store, without the Kubernetes components.")
     var storeOnly = false
 
+    @Flag(help: "A store runs without Kubernetes from --store-only until --no-store-only.")
+    var noStoreOnly: Bool = false
+
     @Flag(help: "Disable TLS on the store ports; requires --store-only.")
     var plaintext = false
 
@@ -133,6 +136,9 @@ struct UpFlags: ParsableArguments {
         }
         try backups.validate(with: external)
         try ingressClass.validate(hasIngress: !storeOnly && kubernetes.options.isEnabled(.ingress))
+        if storeOnly, noStoreOnly {
+            throw ValidationError("--store-only or --no-store-only, not both")
+        }
         if storeOnly, backups.namesRepository {
             throw ValidationError("a backup repository does not go with --store-only")
         }
@@ -187,6 +193,15 @@ struct UpFlags: ParsableArguments {
         return nodes ?? layout.flatMap { $0.isStoreOnly ? nil : $0.nodes.count } ?? 1
     }
 
+    private var kubernetesFlag: String? {
+        let flags: KeyValuePairs<String, Bool> = [
+            "--nodes": (nodes ?? 0) > 0, "--runtime": runtime.runtime != nil,
+            "--manifests": manifests != nil, "--isolated": isolation.isolated,
+            "--backup-repository": backups.namesRepository,
+        ]
+        return flags.first { $0.value }?.key
+    }
+
     private var hostList: [String] {
         hosts?.split(separator: ",", omittingEmptySubsequences: false).map(String.init) ?? []
     }
@@ -208,6 +223,7 @@ struct UpFlags: ParsableArguments {
         cluster.flags?.environment = .current(workingDirectory: currentDirectory())
         Hints.point(at: directory)
         cluster.restoresCounts = (replicas == nil && hosts == nil, nodes == nil && !storeOnly)
+        (cluster.addsKubernetes, cluster.kubernetesFlag) = (noStoreOnly, kubernetesFlag)
         cluster.objects.ingressClasses = ingressClass.names
         let nodeNames: [String] = ClusterLayout.nodeNames(count: shape.nodeCount)
         for label in kindLabel where nodeNames.contains(label.node) {

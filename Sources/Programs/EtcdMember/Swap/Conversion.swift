@@ -31,6 +31,7 @@ struct Conversion {
 
     private var directory: DataDirectory { member.directory }
     private var folder: SwapFolder { SwapFolder(directory) }
+    private var databasePath: String { EtcdDirectory(directory.path).databasePath }
 
     /// Writes the layout and the replica, unless `stop` comes first.
     static func run(
@@ -90,6 +91,10 @@ struct Conversion {
             log.warning(
                 "the cluster has begun without this copy of etcd's data; if it has no quorum to"
                     + " replace this member, move cluster.json and replica-* away on every member")
+            if case .success(let contents) = own {
+                try QuotaAllowance(directory).write(
+                    database: databasePath, bytesInUse: contents.bytesInUse)
+            }
             let others: [ReplicaMember] = known.cluster.members.filter { $0.name != known.own.name }
             try EtcdFilesNote(directory).write(stamp)
             try directory.write(layout(others + [known.own], isBootstrapped: true))
@@ -200,6 +205,7 @@ struct Conversion {
             directory: folder.replica, snapshot: folder.snapshot, clusterID: survey.clusterID,
             name: member.options.name, members: layout.members,
             membership: plan.cluster.membership)
+        try QuotaAllowance(directory).write(database: databasePath, replica: folder.replica)
         try EtcdFilesNote(directory).write(stamp)
         // The layout first: a start that finds it without the replica comes here again.
         try directory.write(layout)

@@ -87,7 +87,10 @@ package struct SwapCheck: Sendable {
         }
         let size: String = byteText(contents.bytesInUse)
         notes += contents.notes + ["the data converts at revision \(contents.revision), to \(size)"]
-        if member.options.quotaBytes > 0, contents.bytesInUse >= member.options.quotaBytes {
+        let quota: UInt64 = member.options.quotaBytes
+        let more: UInt64 = QuotaAllowance.bytes(converting: folder + "/db", to: contents.bytesInUse)
+        if quota > 0, more > 0 { notes.append(QuotaAllowance.note(quota: quota, bytes: more)) }
+        if quota > 0, contents.bytesInUse >= quota.saturatingAdd(more) {
             problems.add(
                 "\(member.flags.source("quota-backend-bytes")) is below the \(size) that the data"
                     + " takes, so writes would be refused")

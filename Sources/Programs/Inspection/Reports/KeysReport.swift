@@ -28,10 +28,6 @@ struct KeysReport {
         self.limit = limit
     }
 
-    func write(to output: Output) throws {
-        if prefix.isEmpty { try writeGroups(to: output) } else { try writeKeys(to: output) }
-    }
-
     /// Bytes of values that a compaction up to now would free.
     private func deadBytes(_ group: Group) -> Int64 { max(0, group.changeBytes - group.valueBytes) }
 
@@ -80,10 +76,10 @@ struct KeysReport {
         }
     }
 
-    private func writeKeys(to output: Output) throws {
+    func writeKeys(to output: Output) throws {
         if !output.isJSON { output.write(Bytes("REVISION  VERSION      SIZE  KEY".utf8)) }
         var shown = 0
-        try source.keys(.prefix(prefix), revision: revision) { change in
+        try source.keys(prefix.isEmpty ? .all : .prefix(prefix), revision: revision) { change in
             shown += 1
             guard shown <= limit else { return }
             let lease = change.lease == 0 ? "" : "  (lease \(change.lease))"

@@ -38,7 +38,7 @@ package struct ClusterFork {
                 directory.pkiPath + "/secrets.keys", text: secretsKey + "\n", mode: 0o600)
             _ = try StoredCluster.adopt(seeded: directory)
             var layout: ClusterLayout = try directory.readLayout()
-            layout.nodes = []
+            (layout.nodes, layout.isStoreOnly) = ([], false)
             try directory.write(layout)
         }
         let target: NewClusterPlace = place

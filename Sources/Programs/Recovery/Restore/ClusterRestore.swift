@@ -28,6 +28,8 @@ package struct ClusterRestore {
     /// Of the cluster that was saved, where it is known.
     package private(set) var replicaCount: Int?
     package private(set) var nodeCount: Int?
+    /// Whether what was saved is a store without Kubernetes.
+    package private(set) var isStoreOnly: Bool = false
     private var lines: [String] = []
     /// The cluster whose place the new one takes; nil for a copy.
     private var original: StoredCluster?
@@ -159,9 +161,16 @@ package struct ClusterRestore {
         // Clients that saw revisions after the snapshot must list again instead of missing changes.
         restore.bumpRevision = BackupRank.lineRevisions
         restore.marksCompacted = true
-        let prepared: Restore.Prepared = try restore.prepare(scratch: scratch)
+        let saved: SavedStore.Outcome = try SavedStore(restore).prepare(scratch: scratch)
+        let prepared: Restore.Prepared = saved.prepared
         snapshot = prepared.path
         var stored = try StoredCluster(keyspace: scratch + "/keyspace")
+        if backup == nil { isStoreOnly = !stored.isKubernetes }
+        guard !isStoreOnly || !host.isJoined else {
+            throw CommandError(
+                "this is a store without Martlet's Kubernetes objects; restore it with"
+                    + " `martlet up --restore`")
+        }
         try host.checkMayBecome(volumes.server, nodes: stored.nodeNames)
         stored = try settleIdentity(prepared, stored, inherited, isCopy: request.isCopy)
         if let backup, !request.skipsVolumes {
@@ -186,6 +195,7 @@ package struct ClusterRestore {
         nodeCount = nodeCount ?? stored.localNodeCount
         lines += (prepared.notes + (try stored.complete(directory))).map { "note: \($0)" }
         lines.append("restored \(origin) as revision \(prepared.header.revision)")
+        lines.append("note: \(saved.startNote)")
     }
 
     /// Makes the cluster the original's successor or a copy of it, and returns what it stores then.
@@ -249,6 +259,7 @@ package struct ClusterRestore {
         try volumes.unpack(reader, snapshot: saved, skipsVolumes: request.skipsVolumes)
         let staging: DataDirectory = volumes.staging
         let layout: ClusterLayout = try staging.readLayout()
+        isStoreOnly = try staging.holdsOnlyAStore()
         Files.remove(staging.layoutPath)
         // Release 0.4 saved it. Its ports and kubeconfigs are those of the source.
         Files.remove(staging.path + "/named.json")

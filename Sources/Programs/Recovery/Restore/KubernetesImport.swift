@@ -36,14 +36,14 @@ package struct KubernetesImport {
             try Files.save(
                 directory.pkiPath + "/secrets.keys", text: secretsKey + "\n", mode: 0o600)
         }
-        try place.lay(replicas: replicas) { scratch in
+        let start: String = try place.lay(replicas: replicas) { scratch in
             do {
-                return (try convert(in: scratch, &conversion), ())
+                return try convert(in: scratch, &conversion)
             } catch {
                 throw CommandError("nothing is imported: \(error)")
             }
         }
-        return Self.report(conversion)
+        return Self.report(conversion, start: start)
     }
 
     private func readKeys() throws(CommandError) -> UpstreamKeys? {
@@ -56,8 +56,10 @@ package struct KubernetesImport {
         }
     }
 
-    /// Returns the path of a snapshot of the converted objects.
-    private func convert(in scratch: String, _ conversion: inout UpstreamImport) throws -> String {
+    /// Returns the path of a snapshot of the converted objects, and a note on its revision.
+    private func convert(in scratch: String, _ conversion: inout UpstreamImport) throws -> (
+        path: String, String
+    ) {
         func keyspace(_ name: String) throws -> Keyspace {
             try Files.ensureDirectory("\(scratch)/\(name)", mode: 0o700)
             return try Keyspace.open(directory: "\(scratch)/\(name)")
@@ -65,6 +67,7 @@ package struct KubernetesImport {
         let (source, target) = (try keyspace("source"), try keyspace("target"))
         defer { for one in [source, target] { one.stop() } }
         var revision = try EtcdDatabase.read(file, into: source, checksHash: checksHash).revision
+        let saved: Int64 = revision
         let secrets: KeyRange = ResourceKind.secret.prefix()
         var sealing: SecretKeys?
         try forEach(in: secrets, of: source) { found in
@@ -102,7 +105,8 @@ package struct KubernetesImport {
         _ = try SnapshotFile.save(
             target.snapshot(clusterID: 0, createdMilliseconds: WallTime.nowMilliseconds()), to: path
         )
-        return path
+        let first: Int64 = target.revision
+        return (path, SavedStore.startNote(revision: first, bump: first - saved, isCompacted: true))
     }
 
     private func forEach(
@@ -120,7 +124,7 @@ package struct KubernetesImport {
         conversion.serviceRange.flatMap { NetworkOptions.serviceRange($0.description) }
     }
 
-    private static func report(_ conversion: UpstreamImport) -> [String] {
+    private static func report(_ conversion: UpstreamImport, start: String) -> [String] {
         var lines: [String] = conversion.omissions.map { omission in
             let more: String = omission.count > omission.names.count ? ", ..." : ""
             return "left out: \(omission.count) \(omission.resource)"
@@ -140,6 +144,7 @@ package struct KubernetesImport {
             lines.append("note: admission webhooks apply before the pods that serve them run")
         }
         lines.append("note: the old certificates and ServiceAccount tokens are not valid here")
+        lines.append("note: \(start)")
         let count: Int = conversion.kept.values.reduce(0, +)
         return lines + [
             "imported \(counted(count, "object")) of \(counted(conversion.kept.count, "resource"))"

@@ -89,11 +89,12 @@ package struct StoredCluster {
     package static func adopt(seeded directory: DataDirectory) throws -> [String] {
         let stored = try StoredCluster(
             keyspace: ReplicaDirectory(directory.replicaPath(1)).keyspace)
-        if let count = stored.localNodeCount {
-            var layout: ClusterLayout = try directory.readLayout()
-            layout.nodes = (1...count).map { "node-\($0)" }
-            try directory.write(layout)
+        var layout: ClusterLayout = try directory.readLayout()
+        layout.isStoreOnly = !stored.isKubernetes
+        if let count = layout.isStoreOnly ? 0 : stored.localNodeCount {
+            layout.nodes = ClusterLayout.nodeNames(count: count)
         }
+        try directory.write(layout)
         return try stored.complete(directory)
     }
 

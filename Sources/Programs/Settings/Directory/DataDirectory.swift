@@ -48,6 +48,13 @@ package struct DataDirectory: Sendable, Hashable {
         try Files.save(layoutPath, layout.json.bytes() + [0x0a], mode: 0o600)
     }
 
+    /// Whether a store is here that has never been a Kubernetes cluster. A cluster that last ran
+    /// with `--store-only` still has its kubeconfig or its address ranges.
+    package func holdsOnlyAStore() throws -> Bool {
+        try hasLayout && readLayout().isStoreOnly && !Files.isPresent(kubeconfigPath)
+            && !Files.isPresent(NetworkSettings.path(in: self))
+    }
+
     /// The layout for a run of `martlet up`: of the cluster that is there, or of a new one.
     package func layout(for shape: ClusterShape) throws(CommandError) -> ClusterLayout {
         try Files.ensureDirectory(path, mode: 0o700)

@@ -14,7 +14,7 @@ package struct RememberedFlags: Sendable, Equatable {
         "nodes", "runtime", "container-runtime-endpoint", "registry-mirror", "service-cidr",
         "cluster-cidr", "proxy-mode", "secrets-encryption", "write-cni-config", "registries",
         "cluster-init", "server", "token", "token-file", "rejoin", "node-name", "api-address",
-        "address-pool", "as-copy", "isolated",
+        "address-pool", "as-copy", "isolated", "no-store-only",
     ]
     /// How the names of the flags end whose value is a path.
     private static let pathEndings: [String] = [
@@ -65,6 +65,9 @@ package struct RememberedFlags: Sendable, Equatable {
     package func flags(except names: Set<String>) -> [String] {
         flags.filter { !names.contains(Self.name(of: $0)) }
     }
+
+    /// Adds a flag that holds although it was not given.
+    package mutating func add(_ flag: String) { flags.append(flag) }
 
     /// The same specification, less the flags with these names.
     package func without(_ names: Set<String>) -> RememberedFlags {

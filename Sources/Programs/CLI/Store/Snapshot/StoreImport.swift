@@ -6,6 +6,7 @@ import Host
 import Keyspace
 import Recovery
 import Server
+import Settings
 import Supervisor
 
 struct StoreImport: ParsableCommand {
@@ -64,42 +65,22 @@ struct StoreImport: ParsableCommand {
     }
 
     private func importFile() throws {
-        let place = try NewClusterPlace(dataDir)
-        let (imported, header) = try place.lay(replicas: replicas) { scratch in
-            do {
-                return try Self.prepare(
-                    file, in: scratch, checksHash: !skipHashCheck, bump: bumpRevision,
-                    marksCompacted: markCompacted)
-            } catch {
-                throw CommandError("nothing is imported: \(error)")
-            }
-        }
-        for note in imported.notes { print("note: \(note)") }
+        var restore = Restore(source: file, archives: [], goal: .snapshot)
+        restore.bumpRevision = bumpRevision
+        restore.marksCompacted = markCompacted || bumpRevision > 0
+        var saved = SavedStore(restore)
+        (saved.isOfEtcd, saved.checksHash) = (true, !skipHashCheck)
+        let outcome: SavedStore.Outcome = try saved.lay(
+            in: try NewClusterPlace(dataDir), replicas: replicas, verb: "imported")
+        guard let imported = outcome.imported else { preconditionFailure("it was etcd's file") }
+        let header: SnapshotHeader = outcome.prepared.header
+        let layout: ClusterLayout = try DataDirectory(dataDir).readLayout()
         let history =
             imported.compactRevision > 0 ? ", compacted up to \(imported.compactRevision)" : ""
         print(
             "imported revision \(header.revision)\(history): \(header.keys)"
                 + " keys, \(imported.changes) changes and \(imported.leases) leases for"
                 + " \(counted(replicas, "replica"));"
-                + " next: \(Hints.current.martlet("up", in: dataDir))")
-    }
-
-    /// A keyspace of the file's content, and a snapshot of that for the replicas to begin with.
-    static func prepare(
-        _ file: String, in scratch: String, checksHash: Bool, bump: Int64, marksCompacted: Bool,
-        isOneOfSeveral: Bool = false
-    ) throws -> (path: String, (EtcdDatabase.Imported, SnapshotHeader)) {
-        let folder = scratch + "/import"
-        try Files.ensureDirectory(folder, mode: 0o700)
-        let keyspace = try Keyspace.open(directory: folder)
-        defer { keyspace.stop() }
-        let imported = try EtcdDatabase.read(
-            file, into: keyspace, checksHash: checksHash, isOneOfSeveral: isOneOfSeveral)
-        let path = scratch + "/imported.snapshot"
-        if marksCompacted || bump > 0 { try keyspace.bumpRevision(by: bump, markCompacted: true) }
-        let header = try SnapshotFile.save(
-            keyspace.snapshot(clusterID: 0, createdMilliseconds: WallTime.nowMilliseconds()),
-            to: path)
-        return (path, (imported, header))
+                + " next: \(Hints.current.up(layout, in: dataDir))")
     }
 }

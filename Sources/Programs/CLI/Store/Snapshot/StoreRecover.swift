@@ -83,7 +83,7 @@ struct StoreRecover: ParsableCommand, ClusterFlags {
         var next =
             outcome.isLocalCluster
             ? (cluster.name == nil
-                ? Hints.current.martlet("up", in: local.dataDir.value)
+                ? Hints.current.up(layout, in: local.dataDir.value)
                 : Hints.current.martlet("start"))
             : "start \(layout.replicas[0].name) with its flags but for --witness,"
                 + " and add others as to any cluster"

@@ -37,7 +37,9 @@ struct StoreSnapshotStatus: ParsableCommand {
         commandName: "status", abstract: "Verify a snapshot file and print a summary.",
         discussion: "Exit codes: 0 valid, 1 damaged, 2 unreadable or not a snapshot.")
 
-    @Argument(help: "Snapshot file.") var file: String
+    private typealias Status = (header: SnapshotHeader, hash: UInt64, bytes: UInt64)
+
+    @Argument(help: "A snapshot of Martlet or etcd, or an export.") var file: String
     @Flag(help: "Print JSON, using etcdutl's field names where they exist.")
     var json = false
     @Option(
@@ -52,7 +54,7 @@ struct StoreSnapshotStatus: ParsableCommand {
 
     func run() throws {
         do {
-            let status = try snapshotStatus(file)
+            let status: Status = try read()
             print(json || writeOut == "json" ? text(of: status) : table(of: status))
         } catch {
             reportError(error)
@@ -60,7 +62,15 @@ struct StoreSnapshotStatus: ParsableCommand {
         }
     }
 
-    private func table(of status: SnapshotFile.Status) -> String {
+    private func read() throws(CommandError) -> Status {
+        if let etcd = try DatabaseStatus.read(file) {
+            return (etcd.header, UInt64(etcd.hash), etcd.bytes)
+        }
+        let own: SnapshotFile.Status = try snapshotStatus(file)
+        return (own.header, own.hash, own.bytes)
+    }
+
+    private func table(of status: Status) -> String {
         let header = status.header
         return table([
             [
@@ -78,13 +88,14 @@ struct StoreSnapshotStatus: ParsableCommand {
 
     private func table(_ rows: [[String]]) -> String { CLI.table(rows) }
 
-    private func text(of status: SnapshotFile.Status) -> String {
+    private func text(of status: Status) -> String {
         let header = status.header
         let json: JSON = [
             "hash": .string(hexadecimal(status.hash)), "revision": .integer(header.revision),
             "totalKey": .integer(Int64(header.keys)), "totalSize": .integer(Int64(status.bytes)),
             "compactRevision": .integer(header.compactRevision),
-            "index": .integer(Int64(header.index)), "term": .integer(Int64(header.term)),
+            "index": .integer(Int64(clamping: header.index)),
+            "term": .integer(Int64(clamping: header.term)),
             "clusterID": .string(hexadecimal(header.clusterID)),
             "createdMilliseconds": .integer(Int64(header.createdMilliseconds)),
         ]

@@ -2,6 +2,7 @@ import ArgumentParser
 import Backup
 import Basics
 import EtcdAPI
+import EtcdMember
 import Glibc
 import Host
 import Joining
@@ -17,7 +18,7 @@ struct StoreSnapshotRestore: ParsableCommand {
             The data directory must be absent or empty. The cluster gets a new id; start it with \
             `martlet up --data-dir`. --to-revision, --to-time and --archive replay the archived \
             log on top of the snapshot. With --name or --initial-cluster it makes one member's \
-            directory, also from a snapshot of etcd; run it for each member with the same file.
+            directory; run it for each member with the same file. FILE may be a snapshot of etcd.
             """)
 
     @Argument(help: "Snapshot file, or a directory from which to pick the newest suitable one.")
@@ -79,11 +80,11 @@ struct StoreSnapshotRestore: ParsableCommand {
         restore.bumpRevision = bumpRevision
         restore.marksCompacted = markCompacted || bumpRevision > 0
         var place = try NewClusterPlace(dataDir)
-        var notes: [String] = []
-        if member.arguments.isEmpty {
-            place.finish = { notes = try StoredCluster.adopt(seeded: $0) }
-        } else {
+        var saved = SavedStore(restore)
+        saved.checksHash = !skipHashCheck
+        if !member.arguments.isEmpty {
             let (layout, own) = try member.layout()
+            saved.isOneOfSeveral = layout.replicas.count > 1
             place.seed = { snapshot, directory in
                 var layout: ClusterLayout = layout
                 if layout.replicas.count > 1 {
@@ -100,38 +101,14 @@ struct StoreSnapshotRestore: ParsableCommand {
                 try ReplicaSeed.lay(snapshot: snapshot, into: path, layout: layout, replica: own)
                 try directory.write(layout)
             }
-            if EtcdDatabase.isDatabase(file) {
-                return try restoreDatabase(in: place, isOneOfSeveral: layout.replicas.count > 1)
+            if saved.isOfEtcd {
+                place.finish = {
+                    try QuotaAllowance($0).write(
+                        database: file, replica: $0.replicaPath(own.number))
+                }
             }
         }
-        let prepared = try place.lay(replicas: replicas) { scratch in
-            do {
-                let prepared = try restore.prepare(scratch: scratch)
-                return (prepared.path, prepared)
-            } catch let error as BackupError {
-                throw CommandError("nothing is restored: \(error)")
-            }
-        }
-        for note in notes { print("note: \(note)") }
-        report(prepared)
-    }
-
-    private func restoreDatabase(in place: NewClusterPlace, isOneOfSeveral: Bool) throws {
-        guard toRevision == nil, toTime == nil, archive.isEmpty else {
-            throw CommandError(
-                "a snapshot of etcd has no archive to restore a time or revision from")
-        }
-        let (imported, header) = try place.lay(replicas: 1) { scratch in
-            do {
-                return try StoreImport.prepare(
-                    file, in: scratch, checksHash: !skipHashCheck, bump: bumpRevision,
-                    marksCompacted: markCompacted, isOneOfSeveral: isOneOfSeveral)
-            } catch {
-                throw CommandError("nothing is restored: \(error)")
-            }
-        }
-        for note in imported.notes { print("note: \(note)") }
-        report(revision: header.revision)
+        try report(saved.lay(in: place, replicas: replicas, verb: "restored").prepared)
     }
 
     /// A folder of snapshots has the archive that belongs to them.
@@ -140,8 +117,7 @@ struct StoreSnapshotRestore: ParsableCommand {
         return archive.isEmpty ? [Files.folder(of: file)] : archive
     }
 
-    private func report(_ prepared: Restore.Prepared) {
-        for note in prepared.notes { print("note: \(note)") }
+    private func report(_ prepared: Restore.Prepared) throws {
         if prepared.replayed > 0 {
             var time = WallTime.text(milliseconds: prepared.milliseconds)
             if let next = prepared.nextMilliseconds {
@@ -151,18 +127,16 @@ struct StoreSnapshotRestore: ParsableCommand {
                 "from \(prepared.base), and \(prepared.replayed) entries of the archive,"
                     + " the last of \(time)")
         }
-        report(revision: prepared.header.revision)
-    }
-
-    private func report(revision: Int64) {
+        let revision: Int64 = prepared.header.revision
         guard member.arguments.isEmpty else {
             return print(
                 "restored revision \(revision); next: stop every member of the old cluster, then"
                     + " martlet server with the member's flags"
             )
         }
+        let layout: ClusterLayout = try DataDirectory(dataDir).readLayout()
         print(
             "restored revision \(revision) for \(counted(replicas, "replica"));"
-                + " next: \(Hints.current.martlet("up", in: dataDir))")
+                + " next: \(Hints.current.up(layout, in: dataDir))")
     }
 }

@@ -1,0 +1,28 @@
+import Basics
+import Documents
+import Keyspace
+
+/// `keys --deleted`: the keys whose last retained change is a deletion.
+struct DeletedKeysReport {
+    let source: Source
+    let prefix: Bytes
+    let limit: Int
+
+    func write(to output: Output) throws {
+        if !output.isJSON { output.write(Bytes(" DELETED  KEY".utf8)) }
+        var shown: Int = 0
+        func show(_ last: Source.Change?) {
+            guard let last, last.isDelete, last.key.hasPrefix(prefix), shown < limit else { return }
+            shown += 1
+            output.line(
+                "\(last.revision)".number(8) + "  \(last.key.readable)",
+                ["key": .string(last.key.readable), "deleteRevision": .integer(last.revision)])
+        }
+        var last: Source.Change?
+        try source.changes(prefix.isEmpty ? .all : .prefix(prefix)) { change in
+            if change.key != last?.key { show(last) }
+            last = change
+        }
+        show(last)
+    }
+}
