@@ -140,6 +140,25 @@ class Programs(RewindTools, unittest.TestCase):
             self.assertEqual(self.items("history -n whole database/db")[0]["operation"], "created")
             self.assertEqual(self.values("whole"), {"key": "k"})
 
+    def test_a_key_that_a_program_made_again_returns_as_it_was_last(self):
+        def issue(key):
+            self.write("POST", "anew", "secrets", {"metadata": {"name": "key"}, "data": {"a": key}})
+
+        self.start("anew")
+        issue("AAAA")
+        then = self.now()
+        self.kubectl("-n anew delete secret key")
+        issue("BBBB")
+        self.assertIn("operator also writes secret/key",
+                      self.martlet("undo -n anew secret/key --dry-run").out)
+        self.kubectl("delete ns anew")
+        # A new installation has the key to other data.
+        self.start("anew")
+        issue("CCCC")
+        self.kubectl("delete ns anew")
+        self.martlet(f"undo -n anew --to {then} -y")
+        self.assertEqual(self.get("-n anew secret key")["data"], {"a": "BBBB"})
+
     def test_a_finished_job_does_not_run_again(self):
         self.start("seed")
         self.kubectl("-n seed create job seed --image=seed")
@@ -227,6 +246,43 @@ class Claims(VolumeTools, unittest.TestCase):
         self.assertEqual(self.writers("kept"), ["kept-1", "kept-2"])
         self.assertIn("persistentvolumeclaim/kept with all that it holds", martlet(
             f"undo --change {json.loads(out)['revision']} --as ann --prune --dry-run").out)
+
+    def test_a_rebuilt_primary_never_gets_its_discarded_volume(self):
+        kubectl, martlet = self.begin()
+        self.cluster.kubectl("create", "-f", "-", input=DEFINITION)
+        wait_for("the kind", lambda: kubectl("get databases"))
+        self.tools.apply(manifest("Database", "db", "default", "example.test/v1"),
+                         config("lock", "default"))
+        owner = {"apiVersion": "example.test/v1", "kind": "Database", "name": "db",
+                 "controller": True, "uid": self.tools.get("database db")["metadata"]["uid"]}
+        claims = "owned", "data-db-1"
+
+        def build(leader):
+            made = [self.fill(claim)[0] for claim in claims]
+            self.cluster.kubectl("patch", "pvc/owned", "-p",
+                                 json.dumps({"metadata": {"ownerReferences": [owner]}}))
+            kubectl(f"annotate --overwrite cm/lock leader={leader} renewTime=1 ttl=30"
+                    " --field-manager=Patroni")
+            return made
+
+        def volumes():
+            return [self.tools.get("pvc " + claim)["spec"]["volumeName"] for claim in claims]
+
+        first, then = build("db-0"), self.tools.now()
+        kubectl("delete pvc --all")
+        last = build("db-1")
+        rewind = f"undo -n default --to {then} --prune -y"
+        for other, keeper in zip(claims, ("configmap/lock", "database.example.test/db"), strict=True):
+            self.assertIn(f"the state in {keeper}",
+                          martlet(f"{rewind} --exclude pvc/{other}", check=False).err)
+        kubectl("delete database/db pvc/data-db-1")
+        for volume in last:
+            self.gone(volume)
+        out = martlet(rewind).out
+        self.assertEqual(volumes(), last)
+        for line in set(re.findall("`martlet (undo .* --to-revision .*?)`", out)):
+            martlet(line + " -y")
+        self.assertEqual(volumes(), first)
 
     def test_the_trash_ends_with_the_history(self):
         kubectl, martlet = self.begin("--history-retention=3s")

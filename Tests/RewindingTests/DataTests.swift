@@ -44,6 +44,29 @@ struct DataTests {
         #expect(try released.written("vdata").spec["claimRef"] == retained.spec["claimRef"])
     }
 
+    @Test func aNewerClaimNeverStandsInForTheDeletedOneUnnoticed() throws {
+        let (claim, volume) = try storage("data")
+        let newer = claim.edited {
+            $0.metadata["uid"] = "newer"
+            $0.spec["volumeName"] = "other"
+        }
+        let (then, name) = ([claim, volume], ObjectName(claim))
+        let named = Subject(name, .edit, then: claim, at: 1, now: newer)
+        for subject in [Subject(action: claim, nil, now: newer), named] {
+            #expect(try decide([subject], then: then, now: [newer]).losses.map(\.name) == [name])
+            #expect(try decide([subject], then: then, now: [newer], prunes: true).losses.isEmpty)
+            #expect(
+                try decide([subject], then: then, now: [newer], excluding: [name]).losses.isEmpty)
+        }
+        let rewind = try decide(then: then, now: [newer])
+        #expect(rewind.losses.isEmpty)
+        #expect(rewind.consequences == ["\(name) will not get its earlier data back"])
+        let pods = ObjectName(.pod, namespace: "shop", name: "")
+        let blind = try decide(
+            then: then, now: [newer], prunes: true, denying: [.permission(verb: "list", pods)])
+        #expect(blind.losses.map(\.name) == [name])
+    }
+
     @Test func aClaimThatWasDeletedSeparatelyIsNamed() throws {
         let set = try database()
         let (claim, volume) = try storage("data-db-0")

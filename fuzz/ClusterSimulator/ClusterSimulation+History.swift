@@ -224,7 +224,7 @@ extension ClusterSimulation {
     private func check(refusal error: APIError, hasWritten: Bool) {
         let reasons: [String] = [
             "quota", "is still being deleted", "did not exist at", "--prune replaces it",
-            "it was deleted separately", "has been removed",
+            "it was deleted separately", "has been removed", "uses the newer claim",
         ]
         guard error.code < 500 else { return }
         if hasWritten || !reasons.contains(where: { error.message.contains($0) }) {

@@ -24,7 +24,7 @@ package struct ObjectName: Sendable, Hashable, CustomStringConvertible {
     }
 
     /// Nil if the owner's kind is not served.
-    init?(_ owner: OwnerReference, of dependent: Object) {
+    package init?(_ owner: OwnerReference, of dependent: Object) {
         guard let kind = Kinds.find(apiVersion: owner.apiVersion, kind: owner.kind) else {
             return nil
         }

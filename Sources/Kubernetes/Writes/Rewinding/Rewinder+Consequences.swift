@@ -10,6 +10,7 @@ extension Rewinder {
     func nameConsequences() {
         var deleted: [Object] = []
         var (pods, access): ([String], [String]) = ([], [])
+        var reissues: [String] = []
         var watched: [String: [String]] = [:]
         for write in outcome.writes {
             var (old, new): (Object?, Object?) = (nil, write.object)
@@ -22,6 +23,13 @@ extension Rewinder {
             if let old, new == nil, !old.isDerived { deleted.append(old) }
             if let old { pods += effectOnPods(from: old, to: new) }
             if let new { access += grants(from: old, to: new) }
+            if let old, let new, old.kind == .secret, !old.otherManagers.isEmpty,
+                CoreV1.Secret(old).data != CoreV1.Secret(new).data
+            {
+                reissues.append(
+                    "\(Self.listed(old.otherManagers.sorted())) also writes \(ObjectName(old)), "
+                        + "and may replace the earlier values with new ones")
+            }
             for name in Self.operators(of: write.object) {
                 watched[name, default: []].append(ObjectName(write.object).description)
             }
@@ -37,7 +45,7 @@ extension Rewinder {
         let reactions: [String] = watched.sorted { $0.key < $1.key }.map {
             "\($0.key) will react to \(Self.listed($0.value))"
         }
-        outcome.consequences += pods + access + reactions
+        outcome.consequences += pods + access + reissues + reactions
     }
 
     private func effectOnPods(from old: Object, to new: Object?) -> [String] {

@@ -194,18 +194,24 @@ extension Rewinder {
             if now.isBeingDeleted { return rescue(now, over: now, at: subject.revision) }
             return outcome.leaveOut(name, "it has moved since, and keeps its node and its data")
         }
-        guard rewind.prunes else {
-            return outcome.leaveOut(
-                name, "it was created again; --prune replaces it with the earlier one and its data")
+        func keepNewer(_ reason: String) {
+            outcome.leaveOut(name, reason)
+            // A plain rewind keeps whatever is newer. Every other undo has asked for this data.
+            guard subject.isState, !rewind.prunes else { return lose(then, reason) }
+            outcome.consequences.append("\(name) will not get its earlier data back")
+            if now.isBeingDeleted { rescue(now, over: now, at: subject.revision) }
         }
         guard !isExcluded(now) else { return outcome.leaveOut(name, "its volume is excluded") }
+        guard rewind.prunes else {
+            return keepNewer(
+                "it was created again; --prune replaces it with the earlier one and its data")
+        }
         guard may("list", ObjectName(.pod, namespace: name.namespace, name: "")) else {
-            return outcome.leaveOut(name, "replacing it needs the permission to list pods")
+            return keepNewer("replacing it needs the permission to list pods")
         }
         let users: [Object] = users(of: name)
         if let pod: Object = users.first(where: { $0.controllerOwner == nil }) {
-            return outcome.leaveOut(
-                name, "\(ObjectName(pod)) uses the newer claim; delete that pod first")
+            return keepNewer("\(ObjectName(pod)) uses the newer claim; delete that pod first")
         }
         let identity = Bytes("\(then.uid) \(then.revision) \(now.uid)".utf8)
         returns.append(

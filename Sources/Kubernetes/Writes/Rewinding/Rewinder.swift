@@ -161,7 +161,8 @@ final class Rewinder {
         }
         // Helm knows its objects by name, whatever has become of them since.
         guard now.uid == end?.uid || (end != nil && releases.contain(now)) else {
-            return outcome.leaveOut(name, "it was created again later")
+            let hint: String = subject.then == nil ? "" : "; undo it by name to get the earlier one"
+            return outcome.leaveOut(name, "it was created again later" + hint)
         }
         guard subject.then != nil else {
             if !now.isBeingDeleted { remove(created: subject, now) }

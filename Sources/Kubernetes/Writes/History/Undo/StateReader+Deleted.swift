@@ -75,8 +75,8 @@ extension StateReader {
         if saved == nil { try await addProgramsObjects(after: base, cleanups, closings) }
     }
 
-    /// An object that an undo has restored goes on living, with the same data. One that was created
-    /// anew has the state of other data.
+    /// An object that an undo has restored goes on living, with the same data, and so does one
+    /// that a program has made again beside that data. Any other has the state of other data.
     private func lastEnding(of subject: Subject) async throws(APIError) -> Ending? {
         let name: ObjectName = subject.name
         if saved != nil {
@@ -91,10 +91,26 @@ extension StateReader {
         guard var end: Int64 = lives.first?.end else { return nil }
         for life in lives.dropFirst() where name.kind != .pod && name.kind != .persistentVolumeClaim
         {
-            guard try await creation(name, nil, at: life.start).isByUndo else { break }
+            let change: ObjectChange = try await creation(name, nil, at: life.start)
+            if !change.isByUndo {
+                guard subject.isState, !includesPrograms, change.program != nil,
+                    try await !hasLostData(in: name.home, before: life.start)
+                else { break }
+            }
             end = life.end
         }
         return try await ending(of: name, at: end)
+    }
+
+    private func hasLostData(in home: String, before revision: Int64) async throws(APIError) -> Bool
+    {
+        for subject in rewind.subjects where subject.name.home == home {
+            guard [ResourceKind.namespace, .persistentVolumeClaim].contains(subject.name.kind),
+                let life = try await removals.of(subject.name.key, after: subject.revision).first
+            else { continue }
+            if life.end < revision { return true }
+        }
+        return false
     }
 
     private func read(_ end: Ending, into subject: inout Subject, closing: Int64?)

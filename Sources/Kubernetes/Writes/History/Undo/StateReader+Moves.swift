@@ -4,16 +4,21 @@ import Rewinding
 import Store
 
 extension StateReader {
-    /// Refuses a rewind that would give a claim the stale copy that a move has left behind.
-    func requireNewestData(in outcome: Outcome) async throws(APIError) {
-        let claims = rewind.subjects.filter { subject in
-            guard case .state = subject.role, let volume = subject.then?.namedVolume else {
+    /// The claims to which a rewind gives a volume that they do not have now.
+    func claimsWithEarlierVolumes(in outcome: Outcome) -> [Subject] {
+        rewind.subjects.filter { subject in
+            guard saved == nil, subject.isState, let volume = subject.then?.namedVolume else {
                 return false
             }
             return subject.now?.namedVolume != volume
                 && outcome.write(to: subject.name)?.object.namedVolume == volume
         }
-        guard saved == nil, let base = claims.map(\.revision).min() else { return }
+    }
+
+    /// Refuses a rewind that would give a claim the stale copy that a move has left behind.
+    func requireNewestData(in outcome: Outcome) async throws(APIError) {
+        let claims: [Subject] = claimsWithEarlierVolumes(in: outcome)
+        guard let base = claims.map(\.revision).min() else { return }
         let copies = try await movedVolumes(after: base)
         for claim in claims {
             guard let old = claim.then?.namedVolume, let newer = copies[old.name] else { continue }

@@ -169,6 +169,7 @@ final class StateReader {
     /// Call it once, when all subjects have been added.
     func decide() async throws(APIError) -> Outcome {
         try await readEndings()
+        try await followRebuiltClaims()
         try await presentSubjects()
         rewind.isOneCommit = past.store.commitsWhole
         var outcome: Outcome = try await answer(rewind)
@@ -181,6 +182,7 @@ final class StateReader {
             try await access.require(ObjectName(object), at: past.newest)
         }
         try await requireNewestData(in: outcome)
+        try await requireMatchingData(in: outcome)
         guard let loss: Outcome.Remainder = outcome.losses.first else { return outcome }
         let wayOut: String =
             saved == nil
