@@ -126,7 +126,7 @@ class Programs(RewindTools, unittest.TestCase):
         out = self.martlet("undo -n whole database/db --dry-run").out
         self.assertIn("+ spec.n: 1", out)
         for number, (way, size, generation) in enumerate(
-                [("database/db", 2, 2), (f"--to {then}", 1, 3)]):
+                [("database/db", 2, 3), (f"--to {then}", 1, 4)]):
             self.write("PATCH", "whole", "databases/db/status", {"status": {"primary": number}})
             self.kubectl("-n whole delete database db --wait=false --as ann")
             self.write("PATCH", "whole", "databases/db/status", {"status": {"primary": "none"}})
@@ -134,6 +134,7 @@ class Programs(RewindTools, unittest.TestCase):
             self.write("PATCH", "whole", "databases/db", {"metadata": {"finalizers": None}})
             out = self.martlet(f"undo -n whole {way} --as ann", input="y\n").out
             self.assertIn("the operator operator will react to database.example.test/db", out)
+            self.assertIn("what the finalizer of database.example.test/db has removed", out)
             found = self.get("-n whole database db")
             self.assertEqual((found["status"], found["spec"], found["metadata"]["generation"]),
                              ({"primary": number}, {"n": size}, generation))
@@ -158,6 +159,25 @@ class Programs(RewindTools, unittest.TestCase):
         self.kubectl("delete ns anew")
         self.martlet(f"undo -n anew --to {then} -y")
         self.assertEqual(self.get("-n anew secret key")["data"], {"a": "BBBB"})
+
+    def test_orphans_return_to_their_restored_owner(self):
+        def uid():
+            return self.get("-n free database db")["metadata"]["uid"]
+
+        def owners():
+            metadata = self.get("-n free cm part")["metadata"]
+            return [one["uid"] for one in metadata.get("ownerReferences", [])]
+
+        self.start("free", manifest("Database", "db", "free", "example.test/v1"))
+        self.write("POST", "free", "configmaps", {"metadata": {"name": "part", "ownerReferences": [
+            {"apiVersion": "example.test/v1", "kind": "Database", "name": "db", "uid": uid()}]}})
+        self.kubectl("-n free delete database db --cascade=orphan")
+        self.martlet("undo -n free database/db -y")
+        self.assertEqual(owners(), [uid()])
+        self.martlet(f"undo --change {self.last_change('free')['revision']} -y")
+        self.assertEqual(owners(), [])
+        self.martlet(f"undo --change {self.last_change('free')['revision']} -y")
+        self.assertEqual(owners(), [uid()])
 
     def test_a_finished_job_does_not_run_again(self):
         self.start("seed")
@@ -251,8 +271,9 @@ class Claims(VolumeTools, unittest.TestCase):
         kubectl, martlet = self.begin()
         self.cluster.kubectl("create", "-f", "-", input=DEFINITION)
         wait_for("the kind", lambda: kubectl("get databases"))
-        self.tools.apply(manifest("Database", "db", "default", "example.test/v1"),
-                         config("lock", "default"))
+        installation = [manifest("Database", "db", "default", "example.test/v1"),
+                        config("lock", "default")]
+        self.tools.apply(*installation)
         owner = {"apiVersion": "example.test/v1", "kind": "Database", "name": "db",
                  "controller": True, "uid": self.tools.get("database db")["metadata"]["uid"]}
         claims = "owned", "data-db-1"
@@ -265,6 +286,11 @@ class Claims(VolumeTools, unittest.TestCase):
                     " --field-manager=Patroni")
             return made
 
+        def uninstall(used):
+            kubectl("delete database/db cm/lock pvc/data-db-1")
+            for volume in used:
+                self.gone(volume)
+
         def volumes():
             return [self.tools.get("pvc " + claim)["spec"]["volumeName"] for claim in claims]
 
@@ -275,14 +301,26 @@ class Claims(VolumeTools, unittest.TestCase):
         for other, keeper in zip(claims, ("configmap/lock", "database.example.test/db"), strict=True):
             self.assertIn(f"the state in {keeper}",
                           martlet(f"{rewind} --exclude pvc/{other}", check=False).err)
-        kubectl("delete database/db pvc/data-db-1")
-        for volume in last:
-            self.gone(volume)
+        uninstall(last)
         out = martlet(rewind).out
         self.assertEqual(volumes(), last)
         for line in set(re.findall("`martlet (undo .* --to-revision .*?)`", out)):
             martlet(line + " -y")
         self.assertEqual(volumes(), first)
+
+        # A new installation has a status and a lock of its own, which fit no earlier volume.
+        kubectl("wait pvc --all --for=jsonpath={.status.phase}=Bound")
+        rewind = f"undo -n default --to {self.tools.now()} --prune -y"
+        uninstall(first)
+        self.tools.apply(*installation)
+        owner["uid"] = self.tools.get("database db")["metadata"]["uid"]
+        new = build("db-0")
+        for line, keeper in (rewind, "lock"), (rewind, "db"), ("undo database/db -y", "db"):
+            self.assertIn(f"/{keeper} was created again", martlet(line, check=False).err)
+        uninstall(new)
+        martlet(rewind)
+        self.assertEqual(volumes(), first)
+        self.assertEqual(self.tools.get("cm lock")["metadata"]["annotations"]["leader"], "db-1")
 
     def test_the_trash_ends_with_the_history(self):
         kubectl, martlet = self.begin("--history-retention=3s")

@@ -122,6 +122,10 @@ extension Rewinder {
                 let growth: Growth = growths.first(where: { $0.adds(subject.name) })
             {
                 returnClaim(subject, of: growth)
+            } else if let then: Object = subject.then, then.namedVolume != subject.now?.namedVolume,
+                !rewind.excludes(subject.name), let reason: String = newInstallation(over: then)
+            {
+                lose(then, reason)
             } else if !subject.isDependent, !Self.routineKinds.contains(subject.name.kind) {
                 outcome.leaveOut(subject.name, "it belongs to a controller")
             }
@@ -202,6 +206,7 @@ extension Rewinder {
             if now.isBeingDeleted { rescue(now, over: now, at: subject.revision) }
         }
         guard !isExcluded(now) else { return outcome.leaveOut(name, "its volume is excluded") }
+        if let reason: String = newInstallation(over: then) { return keepNewer(reason) }
         guard rewind.prunes else {
             return keepNewer(
                 "it was created again; --prune replaces it with the earlier one and its data")

@@ -180,7 +180,8 @@ extension Rewinder {
         var paths: [String] = []
         // An owner that was restored under its name is no difference.
         if subject.then?.ownerReferences.map(\.name) ?? [] != now.ownerReferences.map(\.name),
-            edits.contains(where: { $0.before.ownerReferences != $0.after.ownerReferences })
+            edits.contains(where: { $0.before.ownerReferences != $0.after.ownerReferences }),
+            !rewind.orphans.contains(where: { $0.object.uid == now.uid })
         {
             paths.append("ownerReferences")
         }

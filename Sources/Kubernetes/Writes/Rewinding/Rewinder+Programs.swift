@@ -2,7 +2,7 @@ import Basics
 import Documents
 import Journal
 import Kinds
-import Objects
+package import Objects
 import Views
 
 /// Leaves the state of running programs alone. The world has acted on a lock, a status or an
@@ -127,7 +127,14 @@ extension Rewinder {
             outcome.addRemainder(
                 subject.name, "returns as it was when it was deleted: you could not edit it back")
         }
-        object.meta.generation = last.generation.saturatingAdd(isEdited ? 1 : 0)
+        // An operator passes over a generation that the status calls observed.
+        let isFinalized: Bool = object.kind != .job && !last.finalizers.isEmpty
+        if isFinalized {
+            outcome.consequences.append(
+                "what the finalizer of \(subject.name) has removed, such as a database or a "
+                    + "bucket, does not return unless it is an object of the cluster")
+        }
+        object.meta.generation = last.generation.saturatingAdd(isEdited || isFinalized ? 1 : 0)
         object.meta.managedFields =
             object.meta.managedFields.filter { $0.subresource != "status" }
             + last.meta.managedFields.filter { $0.subresource == "status" }
@@ -149,6 +156,28 @@ extension Rewinder {
     }
 
     // MARK: - Restored volumes
+
+    /// Why a claim cannot get its earlier volume: the application was installed again, and its new
+    /// custom resource or lock would promote a member that does not have the earlier data.
+    func newInstallation(over then: Object) -> String? {
+        for subject in rewind.subjects {
+            guard let old: Object = subject.then, let new: Object = subject.now, old.uid != new.uid
+            else { continue }
+            let remedy: String
+            if old.kind.custom != nil, then.ownerReferences.contains(where: { $0.uid == old.uid }) {
+                remedy = "delete it"
+            } else if old.namespace == then.namespace, restoredPrograms.isEmpty,
+                [old, new].contains(where: then.belongsToHolder)
+            {
+                remedy = "delete it with its holder's workload and claims"
+            } else {
+                continue
+            }
+            return "\(subject.name) was created again, and has the state of other data; "
+                + "\(remedy), and then rewind to \(subject.revision)"
+        }
+        return nil
+    }
 
     /// A lock describes its holder's data. If a restore or its undo swaps that data, the state of
     /// the same program has to match it.
@@ -187,6 +216,13 @@ extension Rewinder {
 }
 
 extension Object {
+    /// Whether this is a claim that a StatefulSet has named after the pod which holds the lock.
+    package func belongsToHolder(of lock: Object) -> Bool {
+        guard let holder: String = LeaderLock.holder(of: lock) else { return false }
+        // client-go appends a random part to the name of the pod.
+        return name.hasSuffix("-" + holder.prefix { $0 != "_" })
+    }
+
     /// Its field managers other than kubectl, Helm and the cluster's components.
     package var otherManagers: Set<String> {
         Set(meta.managedFields.map(\.manager)).filter {

@@ -54,6 +54,21 @@ extension Rewinder {
             }
         }
         for growth in growths where growth.changesMembers { keepClaims(of: growth) }
+        returnOrphans()
+    }
+
+    private func returnOrphans() {
+        for (orphan, owner, old) in rewind.orphans {
+            guard case .create(let heir)? = outcome.write(to: owner) else { continue }
+            let name = ObjectName(orphan)
+            guard may("update", name), !old.isController || orphan.controllerOwner == nil else {
+                outcome.addRemainder(name, "does not return to its owner \(owner)")
+                continue
+            }
+            var link: OwnerReference = old
+            link.uid = heir.uid
+            changeOwners(of: orphan) { $0.filter { $0.uid != heir.uid } + [link] }
+        }
     }
 
     /// An object that has not been collected yet follows its restored owner. One that is older

@@ -61,6 +61,7 @@ extension StateReader {
             rewind.subjects[index] = subject
             if name.kind == .namespace { closings[name.name] = end.intact }
             guard subject.decidingProgram == nil, saved == nil else { continue }
+            try await findOrphans(of: subject, end)
             if name.kind == .service, let then = subject.then,
                 CoreV1.Service(then).spec.selector.isEmpty
             {

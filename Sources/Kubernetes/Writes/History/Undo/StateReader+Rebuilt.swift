@@ -1,4 +1,3 @@
-import Journal
 import Kinds
 import Objects
 import Rewinding
@@ -63,9 +62,7 @@ extension StateReader {
         }
         for subject in rewind.subjects where subject.name.namespace == later.namespace {
             guard let lock: Object = subject.now ?? subject.last, lock.revision > birth,
-                let holder: String = LeaderLock.holder(of: lock),
-                // A StatefulSet names a claim after its pod, and client-go appends a random part.
-                later.name.hasSuffix("-" + holder.prefix { $0 != "_" }),
+                later.belongsToHolder(of: lock),
                 try await hasLivedOn(subject.name, from: claim.revision, to: birth)
             else { continue }
             return subject.name
