@@ -97,7 +97,9 @@ struct StalledUploadTests {
             try await until { pool.usedBytes > 0 }
             let head = "PUT /?token HTTP/1.1\r\nhost: x\r\ntransfer-encoding: chunked\r\n\r\n"
             let stalled = Task { try await exchangeRaw(Bytes(head.utf8), port: server.port) }
-            try await until { pool.usedBytes == 2 * ConnectionPass.connectionBytes }
+            // The refused stream counts until its client ends it.
+            let both = 2 * ConnectionPass.connectionBytes + ConnectionPass.requestBytes
+            try await until { pool.usedBytes == both }
             let closed = Locked(0)
             refused.onClose { closed.withLock { $0 += 1 } }
             let isCut = Locked(false)
