@@ -126,7 +126,7 @@ class Programs(RewindTools, unittest.TestCase):
         out = self.martlet("undo -n whole database/db --dry-run").out
         self.assertIn("+ spec.n: 1", out)
         for number, (way, size, generation) in enumerate(
-                [("database/db", 2, 2), (f"--to {then}", 1, 3)]):
+                [("database/db", 2, 3), (f"--to {then}", 1, 4)]):
             self.write("PATCH", "whole", "databases/db/status", {"status": {"primary": number}})
             self.kubectl("-n whole delete database db --wait=false --as ann")
             self.write("PATCH", "whole", "databases/db/status", {"status": {"primary": "none"}})
@@ -134,11 +134,50 @@ class Programs(RewindTools, unittest.TestCase):
             self.write("PATCH", "whole", "databases/db", {"metadata": {"finalizers": None}})
             out = self.martlet(f"undo -n whole {way} --as ann", input="y\n").out
             self.assertIn("the operator operator will react to database.example.test/db", out)
+            self.assertIn("what the finalizer of database.example.test/db has removed", out)
             found = self.get("-n whole database db")
             self.assertEqual((found["status"], found["spec"], found["metadata"]["generation"]),
                              ({"primary": number}, {"n": size}, generation))
             self.assertEqual(self.items("history -n whole database/db")[0]["operation"], "created")
             self.assertEqual(self.values("whole"), {"key": "k"})
+
+    def test_a_key_that_a_program_made_again_returns_as_it_was_last(self):
+        def issue(key):
+            self.write("POST", "anew", "secrets", {"metadata": {"name": "key"}, "data": {"a": key}})
+
+        self.start("anew")
+        issue("AAAA")
+        then = self.now()
+        self.kubectl("-n anew delete secret key")
+        issue("BBBB")
+        self.assertIn("operator also writes secret/key",
+                      self.martlet("undo -n anew secret/key --dry-run").out)
+        self.kubectl("delete ns anew")
+        # A new installation has the key to other data.
+        self.start("anew")
+        issue("CCCC")
+        self.kubectl("delete ns anew")
+        self.martlet(f"undo -n anew --to {then} -y")
+        self.assertEqual(self.get("-n anew secret key")["data"], {"a": "BBBB"})
+
+    def test_orphans_return_to_their_restored_owner(self):
+        def uid():
+            return self.get("-n free database db")["metadata"]["uid"]
+
+        def owners():
+            metadata = self.get("-n free cm part")["metadata"]
+            return [one["uid"] for one in metadata.get("ownerReferences", [])]
+
+        self.start("free", manifest("Database", "db", "free", "example.test/v1"))
+        self.write("POST", "free", "configmaps", {"metadata": {"name": "part", "ownerReferences": [
+            {"apiVersion": "example.test/v1", "kind": "Database", "name": "db", "uid": uid()}]}})
+        self.kubectl("-n free delete database db --cascade=orphan")
+        self.martlet("undo -n free database/db -y")
+        self.assertEqual(owners(), [uid()])
+        self.martlet(f"undo --change {self.last_change('free')['revision']} -y")
+        self.assertEqual(owners(), [])
+        self.martlet(f"undo --change {self.last_change('free')['revision']} -y")
+        self.assertEqual(owners(), [uid()])
 
     def test_a_finished_job_does_not_run_again(self):
         self.start("seed")
@@ -227,6 +266,61 @@ class Claims(VolumeTools, unittest.TestCase):
         self.assertEqual(self.writers("kept"), ["kept-1", "kept-2"])
         self.assertIn("persistentvolumeclaim/kept with all that it holds", martlet(
             f"undo --change {json.loads(out)['revision']} --as ann --prune --dry-run").out)
+
+    def test_a_rebuilt_primary_never_gets_its_discarded_volume(self):
+        kubectl, martlet = self.begin()
+        self.cluster.kubectl("create", "-f", "-", input=DEFINITION)
+        wait_for("the kind", lambda: kubectl("get databases"))
+        installation = [manifest("Database", "db", "default", "example.test/v1"),
+                        config("lock", "default")]
+        self.tools.apply(*installation)
+        owner = {"apiVersion": "example.test/v1", "kind": "Database", "name": "db",
+                 "controller": True, "uid": self.tools.get("database db")["metadata"]["uid"]}
+        claims = "owned", "data-db-1"
+
+        def build(leader):
+            made = [self.fill(claim)[0] for claim in claims]
+            self.cluster.kubectl("patch", "pvc/owned", "-p",
+                                 json.dumps({"metadata": {"ownerReferences": [owner]}}))
+            kubectl(f"annotate --overwrite cm/lock leader={leader} renewTime=1 ttl=30"
+                    " --field-manager=Patroni")
+            return made
+
+        def uninstall(used):
+            kubectl("delete database/db cm/lock pvc/data-db-1")
+            for volume in used:
+                self.gone(volume)
+
+        def volumes():
+            return [self.tools.get("pvc " + claim)["spec"]["volumeName"] for claim in claims]
+
+        first, then = build("db-0"), self.tools.now()
+        kubectl("delete pvc --all")
+        last = build("db-1")
+        rewind = f"undo -n default --to {then} --prune -y"
+        for other, keeper in zip(claims, ("configmap/lock", "database.example.test/db"), strict=True):
+            self.assertIn(f"the state in {keeper}",
+                          martlet(f"{rewind} --exclude pvc/{other}", check=False).err)
+        uninstall(last)
+        out = martlet(rewind).out
+        self.assertEqual(volumes(), last)
+        for line in set(re.findall("`martlet (undo .* --to-revision .*?)`", out)):
+            martlet(line + " -y")
+        self.assertEqual(volumes(), first)
+
+        # A new installation has a status and a lock of its own, which fit no earlier volume.
+        kubectl("wait pvc --all --for=jsonpath={.status.phase}=Bound")
+        rewind = f"undo -n default --to {self.tools.now()} --prune -y"
+        uninstall(first)
+        self.tools.apply(*installation)
+        owner["uid"] = self.tools.get("database db")["metadata"]["uid"]
+        new = build("db-0")
+        for line, keeper in (rewind, "lock"), (rewind, "db"), ("undo database/db -y", "db"):
+            self.assertIn(f"/{keeper} was created again", martlet(line, check=False).err)
+        uninstall(new)
+        martlet(rewind)
+        self.assertEqual(volumes(), first)
+        self.assertEqual(self.tools.get("cm lock")["metadata"]["annotations"]["leader"], "db-1")
 
     def test_the_trash_ends_with_the_history(self):
         kubectl, martlet = self.begin("--history-retention=3s")
