@@ -66,9 +66,7 @@ class RestoredStore(unittest.TestCase):
         cluster = self.new("--store-only")
         cluster.up()
         cluster.stop()
-        refused = run([MARTLET, "up", "--data-dir", cluster.directory, "--nodes=2"], check=False)
-        self.assertRegex(refused.err, "--nodes does not apply; .* --no-store-only")
-        for flags, ready in ((["--no-store-only", "--runtime=simulated"], "1 replica"),
+        for flags, ready in ((["--no-store-only"], "1 replica"),
                              (["--store-only"], "store at"), ([], "1 replica")):
             cluster.flags = flags
             self.assertIn("ready: " + ready, cluster.up())

@@ -31,8 +31,6 @@ package struct LocalCluster {
     package var restoresCounts: (replicas: Bool, nodes: Bool) = (false, false)
     /// Whether a store is to become a Kubernetes cluster.
     package var addsKubernetes: Bool = false
-    /// A flag that was given, and that a store alone cannot follow.
-    package var kubernetesFlag: String?
 
     package init(directory: DataDirectory, shape: ClusterShape) {
         self.directory = directory
@@ -59,7 +57,7 @@ package struct LocalCluster {
             options: HostOptions(kubernetes, backups: backups))
         if let restored { try finish(restored) }
         if try directory.holdsOnlyAStore(), try directory.readLayout().holdsAllReplicas {
-            try keepStore()
+            keepStore()
         }
         try directory.ignoreInGit(wholly: isOwnFolder)
         try supervise()
@@ -71,7 +69,7 @@ package struct LocalCluster {
                 shape.replicaCount = count
             }
             if restoresCounts.nodes, let count = restored.nodeCount { shape.nodeCount = count }
-            if restored.isStoreOnly { try keepStore() }
+            if restored.isStoreOnly { keepStore() }
             _ = try RuntimeSettings.resolve(runtime, in: directory)
             try prepareSettings(isRestored: true)()
             try restored.seed(shape)

@@ -193,13 +193,9 @@ struct UpFlags: ParsableArguments {
         return nodes ?? layout.flatMap { $0.isStoreOnly ? nil : $0.nodes.count } ?? 1
     }
 
-    private var kubernetesFlag: String? {
-        let flags: KeyValuePairs<String, Bool> = [
-            "--nodes": (nodes ?? 0) > 0, "--runtime": runtime.runtime != nil,
-            "--manifests": manifests != nil, "--isolated": isolation.isolated,
-            "--backup-repository": backups.namesRepository,
-        ]
-        return flags.first { $0.value }?.key
+    private var asksForKubernetes: Bool {
+        noStoreOnly || (nodes ?? 0) > 0 || runtime.runtime != nil || manifests != nil
+            || isolation.isolated || backups.namesRepository
     }
 
     private var hostList: [String] {
@@ -223,7 +219,7 @@ struct UpFlags: ParsableArguments {
         cluster.flags?.environment = .current(workingDirectory: currentDirectory())
         Hints.point(at: directory)
         cluster.restoresCounts = (replicas == nil && hosts == nil, nodes == nil && !storeOnly)
-        (cluster.addsKubernetes, cluster.kubernetesFlag) = (noStoreOnly, kubernetesFlag)
+        cluster.addsKubernetes = asksForKubernetes
         cluster.objects.ingressClasses = ingressClass.names
         let nodeNames: [String] = ClusterLayout.nodeNames(count: shape.nodeCount)
         for label in kindLabel where nodeNames.contains(label.node) {
