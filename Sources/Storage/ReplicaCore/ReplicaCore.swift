@@ -302,6 +302,7 @@ public final class ReplicaCore {
         releaseLog()
         try compactWhenIdle()
         try packRecords()
+        try adjustSpares()
         askForHashes()
         remindOfConflict()
         try advanceDivergence()
