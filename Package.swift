@@ -7,10 +7,10 @@ import PackageDescription
 let profile: String? = Context.environment["MARTLET_PROFILE"]
 let isQuick: Bool = profile == "quick"
 
-/// The store, its simulator and the transport: all that the quick profile optimizes.
+/// The store, the simulated cores and the transport: all that the quick profile optimizes.
 let hot: [String] = words(
     "Basics Documents HTTP Store Raft LMDB WriteAheadLog Keyspace ReplicaCore Replica LocalStore "
-        + "RemoteStore Backup EtcdMessages EtcdAPI Simulator")
+        + "RemoteStore Backup EtcdMessages EtcdAPI Simulator Catalogue BackupPlanner")
 
 /// No request, packet or pod start spends time in these, so no profile optimizes them.
 let cold: [String] = words(
@@ -21,6 +21,7 @@ let cold: [String] = words(
 /// These generate heavy load. Other tests take longer to optimize than to run.
 let loadTests: [String] = words(
     "Raft LMDB WriteAheadLog Keyspace ReplicaCore Backup Replica HTTP EtcdAPI Simulator"
+        + " BackupPlanner"
 ).map { $0 + "Tests" }
 
 /// Bugs to put back, for `tools/mutants` alone (docs/internals/mutants.md).
@@ -319,6 +320,10 @@ let modules: [Target] = [
     module("Libraries/MartletTesting", "MartletPlugin Sandbox"),
     // The library that embeds a replica.
     module("Libraries/MartletStore", "LocalStore NIOCore NIOPosix"),
+    // The backups that exist, with one verdict on each copy of a claim.
+    module("Backups/Catalogue", "Basics"),
+    // Decides the next work on backups, as a pure function.
+    module("Backups/BackupPlanner", "Catalogue"),
     // Keeps child processes running.
     module("Programs/Supervisor", "Documents Host Logging"),
     // What flags ask for, as a data directory remembers it; imports no plugin.
@@ -336,8 +341,8 @@ let modules: [Target] = [
     // Brings a cluster back: backups, their schedule, restore, import.
     module(
         "Programs/Recovery",
-        "APIServer Backup ClusterSettings EtcdAPI Joining Migration Scheduler Volumes Crypto "
-            + "Logging NIOCore NIOPosix"),
+        "APIServer Backup BackupPlanner ClusterSettings EtcdAPI Joining Migration Scheduler "
+            + "Volumes Crypto Logging NIOCore NIOPosix"),
     // Keeps hosts in step with the cluster's settings.
     module("Programs/Configuring", "Recovery Logging NIOCore NIOPosix"),
     // Shows what the files of a store hold: `martlet dump`.
@@ -393,6 +398,7 @@ let unitTests: [Target] = [
     tests("APIServer", "APIServer SignIn TestSupport Crypto CryptoExtras Logging NIOCore NIOPosix"),
     tests("Admission", "Audit Controllers Encryption NodeGate TestSupport"),
     tests("Backup", "Backup TestSupport"),
+    tests("BackupPlanner", "BackupPlanner"),
     tests("Basics", "Basics"),
     tests("Bolt", "Bolt"),
     tests("CEL", "CEL"),

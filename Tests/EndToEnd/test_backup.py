@@ -1,5 +1,6 @@
 """Backups of `martlet up`, and what else keeps a cluster going: metrics, bundles, manifests."""
 
+import ctypes
 import datetime
 import json
 import os
@@ -39,7 +40,7 @@ class BackupTests(unittest.TestCase):
         cls.recipient = run(["age-keygen", "-o", str(cls.key)]).err.split()[-1]
         cls.data = cls.folder / "data"
         cls.cluster = Cluster(cls.data, replicas=1, nodes=2, flags=[
-            *FLAGS, "--secrets-encryption", "--service-cidr=10.77.0.0/20", "--backup-every=2s",
+            *FLAGS, "--secrets-encryption", "--service-cidr=10.77.0.0/20",
             "--backup-keep=2", f"--backup-remote={cls.remote}", f"--manifests={cls.manifests}",
             f"--backup-recipient={cls.recipient}", "--archive"])
         cls.addClassCleanup(cls.cluster.close)
@@ -85,13 +86,23 @@ class BackupTests(unittest.TestCase):
 
     def test_1_the_schedule_is_bounded_and_encrypted(self):
         first = wait_for("a remote copy", lambda: sorted(self.remote.glob("*.age"))[0])
-        wait_for("retention", lambda: not first.exists())
+        for name in "ab":
+            self.cluster.kubectl("create", "configmap", name)
+            martlet("backup", "now", "--data-dir", self.data)
+        self.assertFalse(first.exists())
         for folder, pattern in ((self.remote, "*.age"), (self.data / "backups", "*.backup")):
-            wait_for("two", lambda f=folder, p=pattern: len(list(f.glob(p))) == 2)
+            self.assertEqual(len(list(folder.glob(pattern))), 2)
         self.assertTrue(max(self.remote.glob("*.age")).read_bytes().startswith(b"age-encryption"))
         listed = martlet("backup", "list", "--data-dir", self.data).out
         for place in (self.file, self.remote, self.data / "backups"):
             self.assertIn(str(place), listed)
+
+    def test_1_a_failed_verification_fails_status_until_one_passes(self):
+        whole, place = self.file.read_bytes(), f"--data-dir={self.data}"
+        for content, verdict in (whole[:-9], "FAILED .*failed its verification"), (whole, "ok"):
+            self.file.write_bytes(content)
+            martlet("backup", "verify", self.file, place, check=False)
+            self.assertRegex(martlet("status", place, check=False).out, "(?m)^backup +" + verdict)
 
     def test_1_the_example_alerts_read_served_metrics(self):
         tls = ssl.create_default_context(cafile=self.data / "pki/ca.crt")
@@ -229,6 +240,26 @@ class BackupTests(unittest.TestCase):
         self.assertEqual({str(path.relative_to(disk)) for path in disk.rglob("*")},
                          {"file", "data", "data/lock"})
         self.assertEqual((disk / "file").read_text(), "earlier")
+
+    def test_2_a_backup_holds_no_proxy_password_and_no_stray_file(self):
+        path, file = self.data / "flags.json", self.folder / "plain.backup"
+        self.addCleanup(path.write_text, path.read_text())
+        path.write_text(json.dumps({**json.loads(path.read_text()), "environment": {
+            "HTTPS_PROXY": "http://ann:hunter2@proxy.test"}}))
+        (self.data / "mine.json").write_text('"hunter2"')
+        martlet("backup", "save", file, "--data-dir", self.data)
+        whole, plain = file.read_bytes(), b""
+        start = 20 + int.from_bytes(whole[12:16], "little")
+        while b"\x01snapshot" not in plain:
+            end = start + 13 + int.from_bytes(whole[start + 9:start + 13], "little")
+            chunk = ctypes.create_string_buffer(1 << 20)
+            count = ctypes.CDLL("libzstd.so.1").ZSTD_decompress(
+                chunk, len(chunk), whole[start + 13:end], end - start - 13)
+            self.assertGreater(count, 0)
+            plain += chunk[:count]
+            start = end + 4
+        self.assertIn(b"--archive", plain)
+        self.assertNotIn(b"hunter2", plain)
 
     def test_3_a_stopped_cluster_comes_back_whole(self):
         file = self.folder / "stopped.backup"

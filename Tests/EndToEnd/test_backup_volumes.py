@@ -189,6 +189,26 @@ class ProcessTests(InUse, unittest.TestCase):
             self.assertIn("note: volume of " + line, output)
         self.cluster.kubectl("delete", "pod", "counter")
 
+    def test_4_two_idle_claims_need_no_pause_and_come_back_together(self):
+        volumes = self.start("idle", ["sleep", "999"], {"c": "/c", "d": "/d", "e": "/e"})
+        self.cluster.kubectl("annotate", "pvc/e", "martlet.io/backup-exclude=true")
+        for volume in volumes:
+            (volume / "word").write_text("saved")
+        wait_for("idle volumes", lambda: re.search(
+            "(?s)/c on [^\n]*without a pause.*/d on [^\n]*without a pause.*/e: missing: its annot",
+            run(self.command).out), every=1)
+        for volume in volumes:
+            (volume / "word").write_text("later")
+        (volumes[0] / "large").write_bytes(bytes(1 << 20))
+        out = run([MARTLET, "backup", "restore", str(self.file), "--claim=default/c", "--yes",
+                   "--claim=default/d", f"--data-dir={self.data}"]).out
+        self.assertIn("warning: the copy of claim default/c is much smaller", out)
+        self.assertEqual(out.count("takes this back"), 1)
+        self.assertEqual(wait_for("the pod", lambda: self.cluster.kubectl(
+            "exec", "idle", "--", "cat", "/c/word", "/d/word", "/e/word").out), "savedsavedlater")
+        self.cluster.kubectl("delete", "pod/idle", "pvc/c", "pvc/d", "pvc/e")
+        wait_for("the trash", lambda: len(list(self.a.parent.glob("pvc-*"))) == 2)
+
     def test_5_with_store_users_and_any_depth(self):
         for words in ("user add root:secret", "user grant-role root root", "auth enable"):
             self.cluster.etcdctl(*words.split())
@@ -212,7 +232,7 @@ class ProcessTests(InUse, unittest.TestCase):
             wait_for("accounts", lambda mode=mode: self.cluster.kubectl("logs", mode).out)
         states = set()
         for _ in range(ROUNDS):
-            run([*self.command, "--consistent"])
+            run(self.command)
             with restored(self.file) as (storage, _):
                 for bank in banks:
                     with contextlib.closing(sqlite3.connect(storage / bank.name / "db")) as db:
@@ -291,8 +311,7 @@ class HostTests(unittest.TestCase):
         self.s1, self.a1 = self.lan.add("s1"), self.lan.add("a1")
         self.folder = self.s1.home / "backups"
         self.s1.start("server", "--cluster-init", *PROCESS, f"--backup-dir={self.folder}",
-                      "--backup-volumes", "--backup-consistent", "--backup-every=2s",
-                      "--backup-keep=1").ready()
+                      "--backup-volumes", "--backup-keep=1").ready()
 
     def write(self):
         self.a1.join("agent", self.s1, *PROCESS).ready()
@@ -302,12 +321,10 @@ class HostTests(unittest.TestCase):
 
     def test_the_last_copy_of_a_lost_host_outlives_retention_and_restores(self):
         self.write()
-        wait_for("a copy", lambda: "saved: as of one instant" in self.s1.run(
-            "martlet", "backup", "verify", str(max(self.folder.glob("*.backup")))).out)
+        wait_for("a copy", lambda: self.s1.run("martlet", "backup", "now"))
         self.a1.stop()
         for _ in range(2):
-            newest = max(self.folder.glob("*.backup"))
-            wait_for("a backup", lambda old=newest: max(self.folder.glob("*.backup")) > old)
+            self.assertEqual(self.s1.run("martlet", "backup", "now", check=False).code, 3)
         self.assertIn("claim default/data on a1: missing: its agent is not connected",
                       self.s1.run("martlet", "status", check=False).out)
         self.s1.stop()
@@ -327,6 +344,21 @@ class HostTests(unittest.TestCase):
             "server", "--cluster-init", "--restore", str(new.home / "next")).ready()
         self.assertIn(remark, third.output)
         self.assertIn(remark, third.run("martlet", "backup", "save", "last", "--with-volumes").out)
+
+    def test_a_restored_cluster_takes_the_backup_and_not_the_trash(self):
+        self.write()
+        self.s1.run("martlet", "backup", "save", "file", "--with-volumes")
+        [rows] = self.a1.data.glob("node/storage/*/rows")
+        rows.write_text("damaged\n")
+        self.s1.run("martlet", "backup", "restore", "file", "--claim=default/data", "--yes")
+        wait_for("the trash", lambda: not rows.exists())
+        self.s1.stop()
+        self.s1.data.rename(self.s1.home / "old")
+        self.s1.start("server", "--cluster-init", "--restore", "file").ready()
+        wait_for("the volume", rows.exists)
+        self.assertNotIn("damaged", rows.read_text())
+        wait_for("the other directory", lambda: re.search(
+            "- +Unclaimed +a1", self.s1.run("martlet", "volume", "list").out), every=1)
 
     @unittest.skipUnless(PREVIOUS, "MARTLET_TEST_PREVIOUS names an earlier martlet")
     def test_an_agent_of_the_previous_release(self):

@@ -96,11 +96,9 @@ class BesideTheOriginal(unittest.TestCase):
         self.a1.stop()
         self.refused(self.a1, "restored with --as-copy",
                      "agent", "--rejoin", "--server", copy.url, "--token", copy.token())
-        other = self.lan.add("other").join("agent", copy, "--node-name=a1", *PROCESS).ready()
-        self.addCleanup(other.stop)
         copy.create("Pod", "db", WRITER)
         wait_for("the saved row and a new one", lambda: [
-            path.read_text() for path in other.data.glob("node/storage/pvc-*/rows")
+            path.read_text() for path in copy.data.glob("node/storage/pvc-*/rows")
         ] == ["row\nrow\n"])
 
     def test_4_a_witness_and_its_backup_become_servers(self):

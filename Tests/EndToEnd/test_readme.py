@@ -183,7 +183,7 @@ def name_of(line):
     return " ".join(line.split())
 
 
-PAGES = ["README.md", "docs/guides/store.md", "docs/guides/backups.md"]
+PAGES = ["README.md", "docs/guides/store.md", "docs/reference/backup-files.md"]
 README = {heading: found for page in [*PAGES, "docs/performance/store.md"]
           for heading, found in blocks(page).items()}
 # test_dump_sources covers the rest of that page.

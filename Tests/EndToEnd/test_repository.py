@@ -1,10 +1,11 @@
-"""The restic repository in a folder: docs/guides/repository.md. test_restore_part has S3."""
+"""The restic repository in a folder: docs/guides/backups.md. test_restore_part has S3."""
 
 import contextlib
 import json
 import os
 import pathlib
 import re
+import shutil
 import subprocess
 import tempfile
 import unittest
@@ -54,7 +55,8 @@ class FolderTests(unittest.TestCase):
         cls.cluster.up()
         add_volume(cls.cluster)
         [cls.volume] = cls.folder.glob(".martlet/node-1/storage/pvc-*")
-        (cls.volume / "large").write_bytes(os.urandom(24 << 20))
+        for number in range(24):
+            (cls.volume / f"part-{number}").write_bytes(os.urandom(1 << 20))
         cls.first = back_up(cls.martlet, "unset backup-every")
 
     @classmethod
@@ -110,13 +112,44 @@ class FolderTests(unittest.TestCase):
         }.items():
             with self.subTest(words):
                 self.refuses(words, message)
+
+    def test_2_damage_fails_status_is_salvaged_and_heals_with_the_next_backup(self):
+        # Otherwise the server would begin its repair at once.
+        self.martlet("config set backup-every 0")
         pack = max(self.repository.glob("data/*/*"), key=lambda path: path.stat().st_size)
-        self.addCleanup(pack.write_bytes, pack.read_bytes())
-        pack.write_bytes(bytes(pack.stat().st_size))
-        self.refuses(restore, "nothing was changed: .*repository is damaged")
+        with pack.open("r+b") as file:
+            file.seek(pack.stat().st_size // 2)
+            file.write(b"bad spot")
         self.refuses("backup verify repository", "repository is damaged")
-        self.assertEqual(self.cluster.kubectl("exec", "app", "--", "cat", "/data/word").out,
-                         "second")
+        self.assertFalse(health(self.martlet)["healthy"])
+        self.assertIn(" none ", self.martlet("volume list").out)
+        self.refuses(f"backup restore {self.first} --yes --claim default/data",
+                     "nothing was changed: .*repository is damaged")
+        self.assertEqual((self.volume / "word").read_text(), "second")
+        done = self.martlet(
+            f"backup extract {self.first} {self.key} --claim default/data --to rest", check=False)
+        self.assertEqual(done.code, 3, done)
+        self.assertIn("lost: ", done.out)
+        salvaged = list(self.folder.glob("rest/part-*"))
+        self.assertIn(len(salvaged), range(6, 24))
+        for path in salvaged:
+            self.assertTrue(path.read_bytes() == (self.volume / path.name).read_bytes())
+        self.assertIn(self.martlet("backup now", check=False).code, (0, 3))
+        self.martlet(f"backup verify {listed(self.martlet)[-1][6]}")
+        # The bad spot may have hit a piece that only older backups had.
+        if advice := re.search("`restic (forget .*?)`", health(self.martlet)["detail"]):
+            wait_for("the lock", lambda: run([*self.restic, *advice[1].split()]))
+        back_up(self.martlet, "unset backup-every")
+        self.assertTrue(health(self.martlet)["healthy"], health(self.martlet))
+
+    def test_2_the_restored_volume_adds_nothing(self):
+        def size():
+            return sum(pack.stat().st_size for pack in self.repository.glob("data/*/*"))
+        self.martlet("backup restore --yes --claim default/data")
+        wait_for("the trash", lambda: not self.volume.exists())
+        before = size()
+        self.martlet("backup now")
+        self.assertLess(size() - before, (24 << 20) / 100)
 
     def test_3_a_locked_repository_is_reported(self):
         with subprocess.Popen([*self.restic, "check", "-q", "--read-data",
@@ -128,7 +161,8 @@ class FolderTests(unittest.TestCase):
                 holder.kill()
 
     def test_4_a_full_disk_is_reported_and_retention_spares_what_is_not_its_own(self):
-        run(["mount", "-o", "remount,size=48m", str(self.repository)])
+        used = shutil.disk_usage(self.repository).used
+        run(["mount", "-o", f"remount,size={used + (16 << 20)}", str(self.repository)])
         self.fails("set backup-keep 7", "the disk is too full")
         run(["mount", "-o", "remount,size=400m", str(self.repository)])
         run([*self.restic, "backup", "--stdin"], input="somebody else's")
@@ -145,12 +179,9 @@ class FolderTests(unittest.TestCase):
         self.martlet("config set backup-every 0")
         self.martlet("config set backup-recipient " + run(["age-keygen"]).err.split()[-1])
         self.martlet(f"config set backup-remote {self.folder}/remote")
-        # The restored cluster inherits this, and its rounds are counted by their files.
-        self.martlet("config set backup-keep 9")
         self.martlet("store snapshot save bare.snapshot")
-        martlet = self.started("bare", f"--restore={self.folder}/bare.snapshot", "--nodes=0",
-                               "--backup-every=1s")
-        wait_for("two rounds", lambda: len(list(self.folder.glob("bare/backups/*.backup"))) > 1)
+        martlet = self.started("bare", f"--restore={self.folder}/bare.snapshot", "--nodes=0")
+        self.assertRegex(martlet("backup now").out, r"^wrote \S+/bare/backups/\S+\n$")
         self.assertFalse((self.folder / "remote").exists())
         self.assertRegex(health(martlet, "settings")["detail"], "not in use.*remote, backup-repo")
         for key in "remote", "repository", "password-file":
@@ -165,6 +196,14 @@ class FolderTests(unittest.TestCase):
                                         martlet("config get").out)), 2)
         for path in self.folder.glob("copy/*.json"):
             self.assertNotIn(PASSWORD, path.read_text())
+        # To the copy, the original is another cluster.
+        restore = "backup restore --claim default/data --dry-run"
+        martlet("config set backup-every 0")
+        martlet("config set backup-password-file right")
+        martlet(f"config set backup-repository {self.repository}")
+        wait_for("a refusal", lambda: "of another cluster" in martlet(restore, check=False).err)
+        self.assertIn("warning: this is a backup of another cluster",
+                      wait_for("the node", lambda: martlet(restore + " repository").out))
 
 
 @long

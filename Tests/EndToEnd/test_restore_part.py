@@ -24,7 +24,7 @@ EXTRA_SECONDS = 600
 # A command runs restic several times, and each run derives the key anew.
 PATIENCE = 300
 GUIDE = blocks("docs/guides/restore-a-part.md")
-REPOSITORY_GUIDE = blocks("docs/guides/repository.md")
+REPOSITORY_GUIDE = blocks("docs/guides/backups.md")
 POSTGRES = max(pathlib.Path("/usr/lib/postgresql").glob("*/bin/postgres"), default=None)
 DATABASE = ("[ -e /data/pg ] || initdb -NU shop --wal-segsize=1 /data/pg;"
             " exec postgres -D /data/pg -k '' -h 127.0.0.1 -c dynamic_shared_memory_type=mmap")

@@ -124,7 +124,7 @@ class SeveralHosts(unittest.TestCase):
     def test_remote_backups_outlive_their_server_and_differences_are_reported(self):
         first, second, witness = map(self.lan.add, ["s1", "s2", "w"])
         remote = self.lan.folder / "remote"
-        first.start("server", "--cluster-init", *PROCESS, "--backup-every=2s",
+        first.start("server", "--cluster-init", *PROCESS, "--backup-every=2h",
                     f"--backup-remote={remote}",
                     "--backup-recipient", run(["age-keygen"]).err.split()[-1]).ready()
         second.join("server", first, *PROCESS).ready()
@@ -147,15 +147,16 @@ class SeveralHosts(unittest.TestCase):
         second.start().ready()
         row = wait_for("the settings", lambda: status(first).get("settings"))
         self.assertTrue(row["healthy"])
-        self.assertIn("s2 differs: backup-every unset (the cluster's is 2s)", row["detail"])
+        self.assertIn("s2 differs: backup-every unset (the cluster's is 2h)", row["detail"])
 
         wait_for("the removal", lambda: second.run("martlet", "node", "remove", "s1"))
         first.stop()
         wait_for("a failure", lambda: "no server makes remote backups" in str(status(second)))
         earlier = set(remote.glob("*.age"))
         config(second, "set", "backup-remote", str(remote))
-        config(second, "set", "backup-every", "2s")
-        wait_for("a new upload", lambda: set(remote.glob("*s2-*.age")) - earlier)
+        config(second, "set", "backup-every", "2h")
+        wait_for("a new upload", lambda: second.run("martlet", "backup", "now")
+                 and set(remote.glob("*s2-*.age")) - earlier)
         self.assertEqual(status(second)["settings"]["detail"], "the same on all servers")
 
     def test_addresses_and_the_trash_follow_the_settings(self):

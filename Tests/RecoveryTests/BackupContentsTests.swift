@@ -1,5 +1,6 @@
 import Backup
 import Basics
+import Catalogue
 import Documents
 import Host
 import Recovery
@@ -89,14 +90,11 @@ struct BackupContentsTests {
         try shop.sh("rm -rf new; mkdir new")
         var restore = VolumeRestore(
             staging: DataDirectory(shop.path + "/new/data"), scratch: shop.path + "/new")
-        try restore.unpack(
-            BackupReader(shop.path + "/" + file(minute)), snapshot: shop.path + "/new/snapshot",
-            skipsVolumes: skips)
+        try restore.open(shop.path + "/" + file(minute), shown: file(minute))
         if !skips {
-            try restore.unpackWaiting(from: shop.path + "/" + file(minute), storeBytes: storeBytes)
-        }
-        restore.complete(inventory, from: older.compactMap { BackupCandidate(named: file($0)) }) {
-            shop.path + "/" + $0.name
+            try restore.fill(
+                inventory, others: older.compactMap { BackupCandidate(named: file($0)) },
+                of: RestoreRequest(source: shop.path), storeBytes: storeBytes)
         }
         return (
             restore.notes(on: inventory) { _ in false }.filter { !$0.contains("n/pending") },
@@ -204,18 +202,23 @@ struct BackupContentsTests {
         #expect(notes[2].hasPrefix("volume of claim n/log on a1: saved: taken from \(file(1)) of"))
     }
 
-    @Test func retentionSparesTheLastCopies() throws {
-        try save(1, [agent("a1"), agent("s1")])
-        let complete = try save(2, [agent("a1"), agent("s1")])
-        try save(3, [agent("a1", lost: 100_000), agent("s1")])
-        let lacking = try save(4, [absent, agent("s1")])
-        func spared(_ newest: BackupContents) -> Set<String> {
-            BackupRetention.lastCopies(lackingIn: newest, among: [4, 3, 2, 1].map(file)) {
-                try BackupReport.verifying(shop.path + "/" + $0).holding
+    @Test func aTornCopyIsTakenOnlyForWantOfAGoodOne() throws {
+        let torn = VolumeCollector.Supplier(node: "s1") { [path = shop.path] _ in
+            let events = VolumeEvent.live(["own"], in: path + "/s1")
+            return {
+                let event = try events()
+                if case .end? = event { return .end(VolumeOutcome(state: .changed)) }
+                return event
             }
         }
-        #expect(spared(lacking) == [file(3), file(2)])
-        #expect(spared(complete) == [])
+        try save(1, [agent("a1"), agent("s1")])
+        #expect(try !save(2, [agent("a1"), torn]).isComplete)
+        let (better, alone) = (try restore(2, older: [1]), try restore(2))
+        #expect(
+            better.notes[0].hasPrefix("volume of claim n/own on s1: saved: taken from \(file(1))"))
+        #expect(better.notes[1].hasPrefix("for claim n/own, passed over \(file(2))"))
+        #expect(alone.notes[1].hasPrefix("there is no good copy of claim n/own"))
+        #expect(alone.volumes == better.volumes)
     }
 
     @Test(arguments: [VolumeMode.live, .consistent])
@@ -242,24 +245,6 @@ struct BackupContentsTests {
         #expect(try save(1, [old, agent("s1")]).summary.shortfalls == 2)
     }
 
-    @Test func eachPlaceKeepsItsOwnLastCopyAndRetriesDoNotCount() throws {
-        for minute in 1...3 { try save(minute, [agent("a1"), agent("s1")]) }
-        for minute in 4...5 { try save(minute, [absent, agent("s1")]) }
-        let newest = try #require(BackupName(file(6)))
-        let lacking = try save(6, [absent, agent("s1")])
-        func deleted(_ minutes: [Int], keeping count: Int, retried: [Int] = []) -> [String] {
-            BackupRetention.superfluous(
-                minutes.map(file), newest: newest, holding: lacking, keeping: count,
-                retried: Set(retried.compactMap { BackupName(file($0)) })
-            ) { try BackupReport.verifying(shop.path + "/" + $0).holding }
-        }
-        #expect(deleted([1, 2, 3, 4, 5, 6], keeping: 2) == [1, 2, 4].map(file))
-        #expect(deleted([1, 2, 4, 5, 6], keeping: 2) == [1, 4].map(file))
-        #expect(deleted([1, 2, 3, 4, 5, 6], keeping: 4, retried: [4, 5]) == [4, 5].map(file))
-        // Nothing is known of the first.
-        #expect(deleted([0, 4, 5, 6], keeping: 1) == [4, 5].map(file))
-    }
-
     @Test func anIncompleteBackupDoesNotReplaceTheLastCopy() throws {
         try save(1, [agent("a1"), agent("s1")])
         try save(2, [absent, agent("s1")])
@@ -267,23 +252,11 @@ struct BackupContentsTests {
         let (complete, lacking) = (
             try BackupReport.verifying(whole), try BackupReport.verifying(part)
         )
-        #expect(try BackupRetention.setAside(whole, replacedBy: complete) == nil)
-        #expect(try BackupRetention.setAside(part, replacedBy: lacking) == nil)
-        let aside = try #require(try BackupRetention.setAside(whole, replacedBy: lacking))
+        #expect(try complete.setAside(whole) == nil)
+        #expect(try lacking.setAside(part) == nil)
+        let aside = try #require(try lacking.setAside(whole))
         #expect(try BackupReport.verifying(aside).isComplete)
-        #expect(try BackupRetention.setAside(whole, replacedBy: lacking) == nil)
-    }
-
-    @Test func retriesWaitLongerWhileTheyGainNothing() throws {
-        let lacking = try save(1, [absent, agent("s1")])
-        let less = try save(2, [agent("a1", lost: 100_000), agent("s1")])
-        let complete = try save(3, [agent("a1"), agent("s1")])
-        var retry = BackupRetry()
-        var answers = [14, 15].map { retry.awaitedNodes(of: lacking, age: .seconds($0)) }
-        retry.noteRetry()
-        answers += [29, 30].map { retry.awaitedNodes(of: lacking, age: .seconds($0)) }
-        answers += [less, complete].map { retry.awaitedNodes(of: $0, age: .seconds(15)) }
-        #expect(answers == [[], ["a1"], [], ["a1"], ["a1"], []])
+        #expect(try lacking.setAside(whole) == nil)
     }
 
     @Test func aClaimThatCannotBeDecodedIsAShortfall() throws {

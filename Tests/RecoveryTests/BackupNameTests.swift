@@ -1,4 +1,5 @@
 import Basics
+import Catalogue
 import Recovery
 import Testing
 
@@ -24,14 +25,6 @@ import Testing
             #expect(BackupName(made.text) == made)
             #expect(BackupCandidate(named: made.text)?.server == server)
         }
-    }
-
-    @Test func retentionKeepsOtherSeriesAndTheLastMadeAfterTheClockWasSetBack() {
-        let names = [
-            name(1), name(7), name(8), name(9), name(0, "s2-0a"), name(0, "s1-0a-volumes"),
-        ]
-        let old = BackupName.superfluous(names.map(\.text) + ["notes"], newest: name(1), keeping: 2)
-        #expect(old == [name(7).text, name(8).text])
     }
 
     @Test func remotesAreShownWithoutCredentials() {

@@ -1,4 +1,5 @@
 import Basics
+import Catalogue
 import Recovery
 import Testing
 
@@ -17,7 +18,7 @@ struct BackupRankTests {
     }
 
     @Test(arguments: 1...50 as ClosedRange<UInt64>)
-    func noClockChangesWhatIsRestoredOrKept(seed: UInt64) throws {
+    func noClockChangesWhatIsRestored(seed: UInt64) throws {
         var random = SeededRandom(seed: seed)
         var made: [BackupName] = []
         for restores: Int64 in 0..<3 {
@@ -31,9 +32,7 @@ struct BackupRankTests {
         let shuffled = made.shuffled(using: &random)
         let choice = try #require(try choose(shuffled))
         #expect(([choice.chosen] + choice.others).map(\.name) == made.reversed().map(\.text))
-        #expect(
-            BackupName.superfluous(shuffled.map(\.text), newest: made[14], keeping: 3)
-                == made[10...11].map(\.text))
+
     }
 
     @Test func aLaterDateAndATieOfLinesAreReported() throws {
@@ -48,8 +47,4 @@ struct BackupRankTests {
         #expect(try choose(names, time: name(30, nil).time)?.chosen.name == names[2].text)
     }
 
-    @Test func anIdleStoreNeedsOnlyOneBackupAfterTheClockWasSetBack() {
-        let names = [name(999, nil), name(999, 5), name(1, 5)]
-        #expect(BackupName.oldestFirst(names.reversed(), now: name(2, nil).time) == names)
-    }
 }

@@ -1,4 +1,6 @@
+import BackupPlanner
 import Basics
+import Catalogue
 import ClusterSettings
 import Recovery
 import Settings
@@ -7,80 +9,38 @@ import Testing
 private let start: Int64 = 1_800_000_000
 private let (hour, day): (Int64, Int64) = (3_600, 86_400)
 
-/// A repository that is thinned after each backup.
-private struct Line {
-    var backups: [BackupName] = []
-    var incomplete: Set<BackupName> = []
-
-    mutating func add(at seconds: Int64, isComplete: Bool = true) {
-        let name = BackupName(
-            time: WallTime(seconds: seconds), series: "s1-0",
-            revision: (backups.last?.revision ?? 0) + 1)
-        backups.append(name)
-        if !isComplete { incomplete.insert(name) }
-        let kept = RepositoryRetention(seconds: RepositoryRetention.defaultSeconds, latest: 1)
-            .kept(of: backups) { !incomplete.contains($0) }
-        backups.removeAll { !kept.contains($0) }
-        #expect(backups.last == name)
-    }
-}
-
 struct RepositoryTests {
-    @Test(arguments: 0..<4 as Range<UInt64>)
-    func hoursDaysAndEightWeeksAreCovered(seed: UInt64) {
-        var (line, random, now) = (Line(), SeededRandom(seed: seed), start)
-        while now < start + 80 * day {
-            now += Int64.random(in: 1...(now < start + 78 * day ? 12 * hour : hour), using: &random)
-            line.add(at: now)
-        }
-        for (length, count) in [(hour, 24), (day, 14), (7 * day, 8)] as [(Int64, Int64)] {
-            let periods = Set(line.backups.map { now / length - $0.time.seconds / length })
-            #expect(periods.isSuperset(of: 0...count))
-        }
-        #expect(line.backups.count <= 50)
-        #expect(now - line.backups[0].time.seconds < 63 * day)
-    }
-
-    @Test(arguments: [3_650, -3_650] as [Int64])
-    func aClockStepCostsAtMostOneBackupOfEachPeriod(days: Int64) {
-        var line = Line()
-        for step: Int64 in 0..<280 { line.add(at: start + step * 6 * hour) }
-        let before = Set(line.backups)
-        line.add(at: start + days * day)
-        #expect(before.subtracting(line.backups).count <= 3)
-    }
-
-    @Test func anIncompleteBackupDoesNotStandForItsPeriod() {
-        var line = Line()
-        for step: Int64 in 0..<5 { line.add(at: start + step, isComplete: step > 1) }
-        #expect(line.backups.map(\.revision) == [1, 3, 5])
-        let all = RepositoryRetention(seconds: 0, latest: 1).kept(of: line.backups) { _ in true }
-        #expect(all == Set(line.backups))
-    }
-
-    @Test func theRecordIsHealthyOnlyWithACurrentBackup() throws {
+    @Test(arguments: [0, 1])
+    func aRecordOfTheLastReleaseIsHealthyOnlyWithACurrentAndUnchangedCopy(changed: Int) throws {
         var record = RepositoryRecord(location: "/r")
-        func verdict(after seconds: Int64, line: String = "a") -> [Bool] {
-            let now = WallTime(seconds: start + seconds)
-            return [
-                record.isDue(line: line, everySeconds: 3_600, now: now),
-                record.health(everySeconds: nil, now: now).isHealthy,
-            ]
+        func isHealthy(after seconds: Int64) -> Bool {
+            record.health(
+                BackupPolicy(.repository, mode: .consistent), claims: nil,
+                now: WallTime(seconds: start + seconds)
+            ).isHealthy
         }
-        #expect(verdict(after: 0) == [true, false])
+        #expect(!isHealthy(after: 0))
         let entry = """
             {"server": "s1", "kind": "repository", "location": "/r", "line": "a",
-             "created": "\(WallTime(seconds: start).rfc3339)",
-             "claims": {"saved": 1, "changed": 0, "missing": 0, "shortfalls": 0, "examples": []}}
+             "created": "\(WallTime(seconds: start).rfc3339)", "claims":
+             {"saved": 1, "changed": \(changed), "missing": 0, "shortfalls": 0, "examples": []}}
             """
         record.newest = try JoinCoding.decode(Bytes(entry.utf8))
-        #expect(verdict(after: 60) == [false, true])
-        #expect(verdict(after: 60, line: "b") == [true, true])
-        #expect(verdict(after: -day) == [true, true])
-        #expect(verdict(after: hour) == [true, true])
-        #expect(verdict(after: 3 * hour) == [true, false])
+        #expect(
+            [60, hour, 3 * hour, -day].map(isHealthy) == [changed == 0, changed == 0, false, false])
         record.failures["s2"] = "it is locked"
-        #expect(verdict(after: 60) == [true, false])
+        #expect(!isHealthy(after: 60))
+    }
+
+    @Test func aFailedCheckNamesItsPacksAndTrees() {
+        let ids = ["a", "b", "c"].map { String(repeating: $0, count: 64) }
+        let report = CheckReport(
+            [
+                "Pack ID does not match, want \(ids[0]), got \(ids[1])",
+                "pack \(ids[2]): not referenced in any index",
+                "error for tree 0123abcd:", "  file blob \(ids[1]) not found in index",
+            ].joined(separator: "\n"))
+        #expect(report.packs == [ids[0]] && report.trees == ["0123abcd"])
     }
 
     @Test func onlyAMissingConfigMeansThatThereIsNoRepository() {

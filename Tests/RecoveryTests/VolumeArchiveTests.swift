@@ -151,28 +151,84 @@ struct VolumeArchiveTests {
     }
 
     @Test(arguments: UInt64(1)...3)
-    func aStagedCopyIsTheTreeAtItsLastRefresh(seed: UInt64) throws {
+    func aLocalMirrorIsTheTreeAtItsLastRefresh(seed: UInt64) throws {
         try shop.sh("mkdir pool; " + Self.awkward + "; mkdir a b; echo 1 >a/f; echo 2 >b/f")
         let changes = [
             "echo x | dd of=rows bs=1 seek=300000 conv=notrunc", "echo x >>rows", "seq 9 >rows",
             "mv a c; mv b a; mv c b", "rm a/f; echo 3 >a/f", "ln -f rows b/f", "chmod 600 a/f",
             "truncate -s 0 sparse; truncate -s 9M sparse", "rm -rf link; mkdir link",
+            "seq 500000 >large",
+            "echo $RANDOM | dd of=large bs=1 seek=2000000 conv=notrunc",
         ]
-        let tree = try StagedTree(
-            folder: shop.path + "/from", name: "v", scratch: shop.path + "/pool")
+        let tree = try LocalMirror(
+            folder: shop.path + "/from", name: "v", scratch: shop.path + "/pool"
+        ) { _, _ in }
         var random = SeededRandom(seed: seed)
         for round in 0..<4 {
             try shop.sh(
                 "cd from/v; "
                     + changes.filter { _ in random.chance(1, in: 2) }.joined(separator: "\n"))
-            try tree.refresh(isLast: round == 3) { _, _ in }
+            try tree.refresh(isLast: round == 3)
         }
-        #expect(try !tree.hasChanged { _, _ in })
+        #expect(try !tree.hasChanged())
         let expected = try shop.describe("from")
         try shop.sh("cd from/v; echo later >rows; rm -r a")
-        #expect(try tree.hasChanged { _, _ in })
+        #expect(try tree.hasChanged())
         try shop.unpack(try shop.pack(tree.entries()), into: "own")
         #expect(try shop.describe("own") == expected)
+    }
+
+    @Test func aLiveCopySeesAMappedWriteThatLeavesTheTimesAlone() throws {
+        try shop.sh("mkdir -p from/v; seq 2000 >from/v/mapped")
+        let file = unsafe open(shop.path + "/from/v/mapped", O_RDWR)
+        defer { close(file) }
+        guard let page = unsafe mmap(nil, 4096, PROT_READ | PROT_WRITE, MAP_SHARED, file, 0) else {
+            throw BackupError("no mapping")
+        }
+        defer { unsafe munmap(page, 4096) }
+        unsafe page.storeBytes(of: 0x41, as: UInt8.self)
+        let tree = try LiveTree(folder: shop.path + "/from", name: "v")
+        _ = try shop.pack(tree.next)
+        unsafe page.storeBytes(of: 0x42, as: UInt8.self)
+        #expect(try tree.hasChanged())
+    }
+
+    @Test func aRestoredTreeGivesTheSameArchiveUnderItsOldName() throws {
+        try shop.sh(Self.awkward)
+        let first = try live()
+        try shop.unpack(first, into: "own")
+        try shop.sh("mv own/v own/other")
+        var second: Bytes? = try shop.pack(
+            try LiveTree(folder: shop.path + "/own", name: "other").next)
+        let reader = TarReader { second.take() }
+        let isSame = try shop.pack { try reader.next()?.renamed(top: "v") } == first
+        #expect(isSame)
+    }
+
+    @Test(arguments: UInt64(1)...6)
+    func oneBadSpotCostsOnlyTheFilesAroundIt(seed: UInt64) throws {
+        try shop.sh(
+            "mkdir -p from/v own; for n in {10..29}; do head -c150000 /dev/urandom >from/v/$n; done"
+        )
+        let (path, tree) = (
+            shop.path + "/file", try LiveTree(folder: shop.path + "/from", name: "v")
+        )
+        let header = BackupFile.Header(
+            clusterID: 1, revision: 1, createdMilliseconds: 1, server: "", volumeNodes: [])
+        try BackupFile.save(header, members: [.volume(node: "a", name: "v")], to: path) { _ in
+            TarWriter(tree.next).next
+        }
+        var random = SeededRandom(seed: seed)
+        try shop.sh(
+            "dd if=/dev/zero of=file bs=4k count=1 conv=notrunc seek=\(1 + random.below(730))")
+        let reader = try BackupReader(path)
+        try reader.salvage()
+        _ = try reader.nextMember()
+        let salvage = TarSalvage(reader.nextPiece, top: "v")
+        _ = try TreeUnpacker.unpack(salvage.next, into: shop.path + "/own")
+        try shop.sh("cd own; for file in v/*; do cmp $file ../from/$file; done")
+        #expect((15...19).contains(try Files.entries(shop.path + "/own/v").count))
+        #expect(salvage.losses.last?.hasPrefix("any files between") == true)
     }
 
     /// Only files that are older than two seconds are trusted to be unchanged.
@@ -186,12 +242,14 @@ struct VolumeArchiveTests {
         defer { unsafe munmap(page, 4096) }
         unsafe page.storeBytes(of: 0x41, as: UInt8.self)
         try await Task.sleep(for: .milliseconds(3100))
-        let tree = try StagedTree(
-            folder: shop.path + "/from", name: "v", scratch: shop.path + "/pool")
-        try tree.refresh(isLast: false) { _, _ in }
-        unsafe page.storeBytes(of: 0x42, as: UInt8.self)
         var written = 0
-        try tree.refresh(isLast: true) { bytes, _ in written += bytes }
+        let tree = try LocalMirror(
+            folder: shop.path + "/from", name: "v", scratch: shop.path + "/pool"
+        ) { bytes, _ in written += bytes }
+        try tree.refresh(isLast: false)
+        unsafe page.storeBytes(of: 0x42, as: UInt8.self)
+        written = 0
+        try tree.refresh(isLast: true)
         #expect(written == 0)
         try shop.unpack(try shop.pack(tree.entries()), into: "own")
         #expect(try shop.sh("head -c1 own/v/mapped; cmp {own,from}/v/still") == "B")

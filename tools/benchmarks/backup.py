@@ -1,5 +1,5 @@
 """Time from `martlet up --restore` to a serving API, the memory of `backup save` by the size of
-the volumes, and the pause of a writer during `backup save --consistent`."""
+the volumes, and the pause of a writer during a backup. TMPDIR chooses the file system."""
 
 import argparse
 import contextlib
@@ -15,7 +15,7 @@ import time
 from cluster import MARTLET, Cluster, run, wait_for
 
 BATCH = 500
-# Fills one file, and then rewrites a page of it every 10 ms, as a lightly used database does.
+# Fills one file, and then rewrites up to 1,000 scattered pages a second, as a database does.
 WRITER = """
 import os, random, sys, time
 size = int(sys.argv[1])
@@ -24,8 +24,8 @@ for _ in range(size):
     os.write(file, os.urandom(1_000_000))
 print("filled", flush=True)
 while True:
-    os.pwrite(file, os.urandom(4096), random.randrange(size * 200) * 4096)
-    time.sleep(0.01)
+    os.pwrite(file, os.urandom(8192), random.randrange(size * 122) * 8192)
+    time.sleep(0.001)
 """
 
 
@@ -94,7 +94,7 @@ def main(arguments: list[str]) -> int:
     with tempfile.TemporaryDirectory(prefix="martlet-bench-") as scratch:
         largest = max(options.megabytes)
         paused = pause(largest, pathlib.Path(scratch, "volumes.backup"))
-        print(f"consistent copy of {largest} MB with few changes: a pause of {paused:.2f} s")
+        print(f"consistent copy of {largest} MB with scattered writes: a pause of {paused:.2f} s")
         if options.pause_only:
             return 0
         objects = pathlib.Path(scratch, "objects.backup")

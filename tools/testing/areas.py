@@ -57,7 +57,7 @@ AREAS: dict[str, Area] = {
         "Programs/Health/"),
     "backups": Area(
         "test_backup",
-        "Programs/Recovery/ Storage/Backup/ Plugins/NodeAgent/Volumes/ Support/CSodium/ "
+        "Backups/ Programs/Recovery/ Storage/Backup/ Plugins/NodeAgent/Volumes/ Support/CSodium/ "
         "Kubernetes/Model/Migration/ Kubernetes/Writes/Rewinding/Parts/ "
         "Programs/CLI/Commands/Backup Programs/CLI/Commands/Volume"),
     "hosts": Area(

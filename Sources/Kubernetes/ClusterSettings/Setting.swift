@@ -39,7 +39,8 @@ package enum Setting: String, Sendable, CaseIterable {
         switch self {
         case .backupEvery: (.duration, "as --snapshot-every, or 6h; 1h for a repository")
         case .backupKeep: (.count, "as --snapshot-keep, or 10")
-        case .backupVolumes, .backupConsistent: (.boolean, "false")
+        case .backupVolumes: (.boolean, "false")
+        case .backupConsistent: (.boolean, "true")
         case .backupRemote: (.destination, "none")
         case .backupRecipient: (.list, "none")
         case .backupRepository: (.repository, "none")
@@ -105,7 +106,7 @@ package enum Setting: String, Sendable, CaseIterable {
             guard let count = Int(text), count > 0 else { throw refusal("a number from 1") }
             return String(count)
         case .boolean:
-            guard text == "true" else { throw refusal("true or false") }
+            guard ["true", "false"].contains(text) else { throw refusal("true or false") }
             return text
         case .address:
             guard let address = IPAddress(text), !address.isIPv6, AddressPool.isUnicast(address)

@@ -57,7 +57,9 @@ package struct SettingValues: Codable, Sendable, Equatable, ExpressibleByDiction
     var unmet: [(setting: Setting, prerequisite: Setting)] {
         settings.filter(has).compactMap { setting in
             // A repository always gets the volumes.
-            if setting == .backupConsistent, has(.backupRepository) { return nil }
+            if setting == .backupConsistent, has(.backupRepository) || text(setting) == "false" {
+                return nil
+            }
             return setting.prerequisite.flatMap { has($0) ? nil : (setting, $0) }
         }
     }

@@ -54,13 +54,15 @@ package final class SettingsAdministration: Sendable {
 
     /// How the backups to the repository fare; nil if the cluster has none.
     package func repositoryHealth() async throws -> (isHealthy: Bool, lines: [String])? {
-        let values = try await read().values
-        guard let location = values.usable(.backupRepository) else { return nil }
-        let activity = try await RepositoryTurn.activity(in: settings.store)
-        var health = try await RepositoryRecord.read(location, in: settings.store)
-            .health(everySeconds: Setting.seconds(values.text(.backupEvery)), now: .now())
-        if let activity { health.lines.append(activity) }
-        return health
+        var backups = try BackupSettings.read(directory)
+        backups.values = try await read().values
+        return try await BackupAdministration(directory).repositoryHealth(
+            backups, in: settings.store)
+    }
+
+    /// How this host's backup files fare, for the claims that there are now; nil without any.
+    package func fileHealth() async throws -> (isHealthy: Bool, lines: [String])? {
+        try await BackupAdministration(directory).fileHealth(in: settings.store)
     }
 
     /// The release of each witness, by name.

@@ -12,11 +12,11 @@ package struct UpkeepMetrics: MetricSource {
 
     let directory: DataDirectory
     let replica: Replica
-    let backups: BackupSchedule?
+    let backups: BackupService?
     private let certificates: Locked<(until: MonotonicTime, files: [StoredCertificate])?> =
         Locked(nil)
 
-    package init(directory: DataDirectory, replica: Replica, backups: BackupSchedule?) {
+    package init(directory: DataDirectory, replica: Replica, backups: BackupService?) {
         self.directory = directory
         self.replica = replica
         self.backups = backups

@@ -1,3 +1,4 @@
+import Configuring
 import Host
 import Recovery
 import Settings
@@ -21,29 +22,16 @@ extension ClusterHealth {
         }
     }
 
-    /// What this host's newest backup holds. It fails if that is less than was asked for, and is
-    /// absent without a backup.
-    static func backupCheck(_ directory: DataDirectory) async -> [Check] {
+    /// What this host's backup files hold. It is absent without any.
+    static func backupCheck(_ directory: DataDirectory, asksStore: Bool) async -> [Check] {
         do {
-            let (entries, wantsVolumes): ([BackupCatalog.Entry], Bool) = try await onThread {
-                (try BackupCatalog.local(directory), try BackupSettings.read(directory).hasVolumes)
-            }
-            let listed: [BackupCatalog.Entry] = BackupCatalog.oldestFirst(entries).filter {
-                $0.claims != nil
-                    || $0.kind == BackupCatalog.unreadable && !$0.location.hasSuffix(".snapshot")
-            }
-            // A backup without volumes does not make up for a scheduled one that lacks some.
-            let full: BackupCatalog.Entry? = listed.last { wantsVolumes && $0.kind != "backup" }
-            guard let newest = full ?? listed.last else { return [] }
-            guard let claims = newest.claims else {
-                throw CommandError(
-                    "\(newest.location) cannot be read; `martlet backup verify` says why")
-            }
-            let parts: [String] = ["of \(newest.created), claims: \(claims.text)"] + claims.examples
+            let found =
+                asksStore
+                ? try await SettingsAdministration(directory).fileHealth()
+                : try await BackupAdministration(directory).fileHealth(in: nil)
+            guard let (isHealthy, lines) = found else { return [] }
             return [
-                Check(
-                    name: "backup", isHealthy: claims.shortfalls == 0,
-                    detail: parts.joined(separator: "; "))
+                Check(name: "backup", isHealthy: isHealthy, detail: lines.joined(separator: "; "))
             ]
         } catch {
             return [Check(name: "backup", isHealthy: false, detail: "\(error)")]

@@ -95,7 +95,7 @@ package struct ClusterHealth: Sendable {
             checks.append(await check("settings") { try await Self.settings(directory) })
             checks += await Self.repositoryCheck(directory)
         }
-        checks += await Self.backupCheck(directory)
+        checks += await Self.backupCheck(directory, asksStore: checks[0].isHealthy)
         return checks + (await Self.restoredVolumesCheck(directory))
     }
 

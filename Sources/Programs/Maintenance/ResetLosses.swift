@@ -27,12 +27,12 @@ package enum ResetLosses {
                 lines.append("volume \(holder)/\(name)" + (claims[name].map { ", of \($0)" } ?? ""))
             }
         }
-        var known: [String: BackupCatalog.Entry] = [:]
-        for entry in try BackupCatalog.local(directory) {
+        var known: [String: BackupListing.Entry] = [:]
+        for entry in try BackupListing.local(directory) {
             known[Files.resolved(entry.location) ?? entry.location] = entry
         }
         for (kind, path) in try StrayBackups.find(in: directory) {
-            let entry: BackupCatalog.Entry? = known[Files.resolved(path) ?? path]
+            let entry: BackupListing.Entry? = known[Files.resolved(path) ?? path]
             lines.append(entry.map { "\($0.kind) \(path), of \($0.created)" } ?? "\(kind) \(path)")
         }
         return lines

@@ -100,6 +100,7 @@ package struct AgentProcess {
         probes.begin(agent.setCondition)
         let health = HealthClient(servers, tls: tls, sharing: channel)
         let copier = VolumeCopier(directory, node: node, runtime: runtime) { agent.currentPods }
+        if joined != nil { RestoredVolumes.guardTrash(tls: tls) { servers.endpoints } }
         let stager = VolumeStager(directory, node: node)
         let handler = VolumeTransfer.Sender(
             copier,

@@ -18,6 +18,13 @@ public enum BackupFile {
         public init() {}
     }
 
+    /// Thrown by a source that salvages, in the place of bytes that are lost. The source goes on.
+    package struct Gap: Error, CustomStringConvertible {
+        package let description: String = "a part of the backup is damaged"
+
+        package init() {}
+    }
+
     /// What a backup says of itself. It is read without reading the rest.
     public struct Header: Sendable, Hashable {
         public var clusterID: UInt64

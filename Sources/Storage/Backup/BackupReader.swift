@@ -10,6 +10,7 @@ public final class BackupReader {
     /// A chunk that was read ahead.
     private var pending: Bytes?
     private var isAtEnd: Bool = false
+    private var intact: IntactChunks?
 
     /// Bytes read so far, and the file's size.
     public var progress: (done: UInt64, total: UInt64) { (chunks.offset, chunks.fileBytes) }
@@ -25,9 +26,18 @@ public final class BackupReader {
         self.header = header
     }
 
+    /// Before the first member: makes `nextPiece` throw `BackupFile.Gap` for damage, and go on.
+    package func salvage() throws { intact = try IntactChunks(after: chunks) }
+
     /// Skips to the next member. Nil means that the whole file was read and is in order.
     public func nextMember() throws(BackupError) -> BackupFile.Member? {
         while current != nil { _ = try nextContent() }
+        while intact != nil {
+            guard let chunk = try nextChunk() else { return nil }
+            guard chunk.first == BackupFile.nameTag else { continue }
+            current = BackupFile.Member(name: String(decoding: chunk[1...], as: UTF8.self))
+            if current != nil { return current }
+        }
         guard let chunk = try nextChunk() else {
             let promised: [BackupFile.Member] =
                 [.snapshot, .setting("cluster.json")]
@@ -53,6 +63,7 @@ public final class BackupReader {
     /// - Throws: `BackupFile.Withdrawal` if the pieces so far are to be dropped.
     public func nextPiece() throws -> Bytes? {
         guard let chunk = try nextContent() else { return nil }
+        if chunk == IntactChunks.gap { throw BackupFile.Gap() }
         guard chunk.first == BackupFile.dataTag else { throw BackupFile.Withdrawal() }
         return Bytes(chunk[1...])
     }
@@ -61,7 +72,9 @@ public final class BackupReader {
     private func nextContent() throws(BackupError) -> Bytes? {
         guard let member = current else { return nil }
         let chunk: Bytes? = try nextChunk()
-        if chunk?.first == BackupFile.dataTag { return chunk }
+        if chunk?.first == BackupFile.dataTag || intact != nil && chunk == IntactChunks.gap {
+            return chunk
+        }
         current = nil
         if case .volume = member, chunk == [BackupFile.withdrawalTag] {
             seen.remove(member)
@@ -74,6 +87,7 @@ public final class BackupReader {
     private func nextChunk() throws(BackupError) -> Bytes? {
         if let chunk = pending.take() { return chunk }
         if isAtEnd { return nil }
+        if intact != nil { return intact?.next() }
         let chunk: Bytes? = try keyspace { () throws(KeyspaceError) in try chunks.next() }
         isAtEnd = chunk == nil
         return chunk

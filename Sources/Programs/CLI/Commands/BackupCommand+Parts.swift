@@ -6,6 +6,7 @@ import Configuring
 import Documents
 import Host
 import Recovery
+import RemoteStore
 import Settings
 import Supervisor
 
@@ -30,7 +31,7 @@ struct PartSourceFlags: ParsableArguments {
 
     /// Without a source, it takes the backups of the server with this data directory.
     func request(on server: DataDirectory?) throws -> RestoreRequest {
-        guard let source = try source ?? server.map(BackupCatalog.usualSource) else {
+        guard let source = try source ?? server.map(BackupListing.usualSource) else {
             throw CommandError("name the backup, or a folder or remote that holds some")
         }
         var request = password.request(for: source, identity: backupIdentity)
@@ -60,10 +61,11 @@ extension BackupCommand {
                 """)
 
         @OptionGroup var source: PartSourceFlags
-        @Option(help: ArgumentHelp("The claim to restore.", valueName: "namespace/name"))
-        var claim: String?
+        @Option(
+            help: ArgumentHelp("The claim to restore; repeatable.", valueName: "namespace/name"))
+        var claim: [String] = []
         @Option(name: .shortAndLong, help: "The namespace to restore, with its volumes.")
-        var namespace: String?
+        var namespace: [String] = []
         @Option(
             name: .customLong("as"),
             help: ArgumentHelp("Restore a copy under this new name.", valueName: "name"))
@@ -77,23 +79,28 @@ extension BackupCommand {
 
         func validate() throws { _ = try names() }
 
-        private func names() throws -> (saved: PartName, target: PartName) {
-            guard let text: String = claim ?? namespace, claim == nil || namespace == nil else {
+        private func names() throws -> (saved: [PartName], target: PartName?) {
+            guard claim.isEmpty != namespace.isEmpty else {
                 throw ValidationError("give exactly one of --claim and --namespace")
             }
-            let isClaim: Bool = claim != nil
+            let isClaim: Bool = !claim.isEmpty
             if isClaim, withoutVolumes {
                 throw ValidationError("--without-volumes goes with --namespace")
             }
             if isClaim, includePrograms {
                 throw ValidationError("--include-programs goes with --namespace")
             }
-            let saved = try part(text, of: isClaim ? "--claim" : "--namespace", isClaim: isClaim)
-            guard let newName else { return (saved, saved) }
+            let all = try Set(claim + namespace).sorted().map {
+                try part($0, of: isClaim ? "--claim" : "--namespace", isClaim: isClaim)
+            }
+            guard let newName else { return (all, nil) }
+            guard let saved = all.first, all.count == 1 else {
+                throw ValidationError("--as goes with one claim or namespace")
+            }
             let home: String = isClaim && !newName.contains("/") ? saved.namespace + "/" : ""
             let target: PartName = try part(home + newName, of: "--as", isClaim: isClaim)
             guard target != saved else { throw ValidationError("--as takes a new name") }
-            return (saved, target)
+            return (all, target)
         }
 
         func run() async throws {
@@ -113,25 +120,63 @@ extension BackupCommand {
             var request: RestoreRequest = try source.request(on: place.directory)
             request.ownDirectory = place.directory
             request.skipsVolumes = withoutVolumes
-            let recovery = try PartRecovery(
-                saved, as: target, from: request, into: place.directory, scratch: scratch,
-                includesPrograms: includePrograms)
-            defer { recovery.discard() }
-            var preview: JSON = try recovery.preview(checks: true)
-            for line in recovery.lines { say(ChangeText.printable(line)) }
-            show(preview, in: target.namespace)
-            guard preview["items"] != [] else { return say("nothing to restore") }
-            if newName == nil { try warnOfMissingTrash(preview) }
+            // Without the store, the next step fails and says why.
+            let published = try? blockOn {
+                try await BackupListing.published(in: place.impatientStore())
+            }
+            let origin = PartRecovery.Source(
+                request, isNamed: source.source != nil,
+                listed: try BackupListing.all(place.directory, published: published ?? []))
+            var steps: [(recovery: PartRecovery, preview: JSON, name: String)] = []
+            defer { for step in steps { step.recovery.discard() } }
+            for (_, parts) in Dictionary(grouping: saved, by: \.namespace).sorted(by: {
+                $0.key < $1.key
+            }) {
+                let recovery = try PartRecovery(
+                    parts, as: target, from: origin, into: place.directory, scratch: scratch,
+                    includesPrograms: includePrograms)
+                let preview: JSON = try recovery.preview(checks: true)
+                for line in recovery.lines { say(ChangeText.printable(line)) }
+                show(preview, in: recovery.target.namespace)
+                guard preview["items"] != [] else { continue }
+                if newName == nil { try warnOfMissingTrash(preview) }
+                steps.append(
+                    (
+                        recovery, preview,
+                        target?.description ?? parts.map(\.description).joined(separator: ", ")
+                    ))
+            }
+            guard !steps.isEmpty else { return say("nothing to restore") }
             if dryRun { return }
             if !yes { try requireConfirmation() }
-            do { try recovery.stage() } catch {
+            do { for step in steps { try step.recovery.stage() } } catch {
                 throw CommandError("nothing was changed: \(CommandError(wrapping: error).message)")
             }
+            var problems: [String] = []
+            for (index, step) in steps.enumerated() {
+                do {
+                    problems += try commit(step.recovery, after: step.preview, named: step.name)
+                } catch let error where index > 0 {
+                    problems.append(
+                        "\(step.name) is not restored: \(CommandError(wrapping: error).message)")
+                }
+            }
+            guard problems.isEmpty else {
+                throw CommandError(
+                    ChangeText.printable(problems.joined(separator: "; ")), exitCode: 3)
+            }
+        }
+
+        /// Returns what remains to be done.
+        private func commit(_ recovery: PartRecovery, after preview: JSON, named target: String)
+            throws -> [String]
+        {
+            var preview = preview
             // A long copy is not thrown away because a pod was replaced meanwhile.
             if !yes, try recovery.preview(checks: false)["plan"] != preview["plan"] {
                 say("the cluster has changed since the preview")
                 preview = try recovery.preview(checks: true)
-                show(preview, in: target.namespace)
+                show(preview, in: recovery.target.namespace)
                 try requireConfirmation()
             }
             let result: JSON = try recovery.commit(plan: yes ? nil : preview["plan"]?.stringValue)
@@ -143,11 +188,13 @@ extension BackupCommand {
             }
             recovery.release(after: result)
             guard recovery.problems.isEmpty else {
-                let text: String = ChangeText.printable(recovery.problems.joined(separator: "; "))
-                throw CommandError("\(target) is restored in part: \(text)", exitCode: 3)
+                return [
+                    "\(target) is restored in part: " + recovery.problems.joined(separator: "; ")
+                ]
             }
             let isWhole: Bool = result["leftOut"] == 0 && !recovery.hasNotes
             say("restored \(target)" + (isWhole ? "" : ", but for what the notes name"))
+            return []
         }
 
         /// The preview says that replaced data goes to the trash, which may keep nothing.
@@ -183,27 +230,41 @@ extension BackupCommand {
             abstract: "Write the files of a claim in a backup to a folder.",
             discussion: """
                 Needs a source, but no cluster. The files keep their owners only if root runs it. \
-                Exits with 3 if this host refused some files or attributes.
+                Of a damaged copy, it writes the files that are whole and names the rest. Exits \
+                with 3 then, and if this host refused some files or attributes.
                 """)
 
         @OptionGroup var source: PartSourceFlags
         @Option(help: ArgumentHelp("The claim whose files to write.", valueName: "namespace/name"))
-        var claim: String
+        var claim: [String]
         @Option(help: ArgumentHelp("A new or empty folder.", valueName: "folder")) var to: String
 
         func validate() throws {
-            _ = try part(claim, of: "--claim", isClaim: true)
+            guard claim.count == 1 else { throw ValidationError("extract takes one --claim") }
+            _ = try part(claim[0], of: "--claim", isClaim: true)
             if to.isEmpty { throw ValidationError("--to must name a folder") }
         }
 
         func run() async throws {
             try await reportingErrors {
-                let name: PartName = try part(claim, of: "--claim", isClaim: true)
-                let (origin, omitted) = try await onThread {
+                let name: PartName = try part(claim[0], of: "--claim", isClaim: true)
+                let result = try await onThread {
                     try VolumeExtraction.run(name, from: source.request(on: nil), to: to)
                 }
-                say(ChangeText.printable("extracted \(name) to \(to) from \(origin)"))
-                if let omitted { throw CommandError(ChangeText.printable(omitted), exitCode: 3) }
+                var lines = ["extracted \(name) to \(to) from \(result.origin)"]
+                lines += result.warnings.map { "warning: \($0)" }
+                lines += result.losses.map { "lost: \($0)" }
+                for line in lines { say(ChangeText.printable(line)) }
+                let loss =
+                    "the copy is damaged, and lacks what is named as lost; --to-time takes an"
+                    + " older one"
+                let problems = [result.losses.isEmpty ? nil : loss, result.omitted].compactMap {
+                    $0
+                }
+                guard problems.isEmpty else {
+                    throw CommandError(
+                        ChangeText.printable(problems.joined(separator: "; ")), exitCode: 3)
+                }
             }
         }
     }

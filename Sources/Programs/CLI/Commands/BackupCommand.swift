@@ -1,6 +1,7 @@
 import ArgumentParser
 import Backup
 import Basics
+import Catalogue
 import Glibc
 import HTTP
 import Host
@@ -18,7 +19,33 @@ struct BackupCommand: ParsableCommand {
         discussion: """
             A backup is one file with the store, the keys and the remembered settings. Restore all \
             of it with `martlet up --restore` or `martlet server --cluster-init --restore`.
-            """, subcommands: [Save.self, Verify.self, List.self, RestorePart.self, Extract.self])
+            """,
+        subcommands: [Now.self, Save.self, Verify.self, List.self, RestorePart.self, Extract.self])
+
+    struct Now: AsyncParsableCommand {
+        static let configuration = CommandConfiguration(
+            abstract: "Take the next scheduled backup at once, and wait for it.",
+            discussion: """
+                The running server writes to its folder, and to the remote and the repository if \
+                the cluster has them. Exits with 1 if one of these gets no backup, and with 3 if \
+                a claim gets no good copy or damage remains.
+                """)
+
+        @OptionGroup var place: AnyDirectoryFlags
+
+        func run() async throws {
+            try await reportingErrors {
+                let (written, failures, problems) = try await onThread {
+                    try BackupAdministration(place.directory).takeNow()
+                }
+                for location in written { say("wrote \(ChangeText.printable(location))") }
+                guard !failures.isEmpty || !problems.isEmpty else { return }
+                throw CommandError(
+                    ChangeText.printable((failures + problems).joined(separator: "; ")),
+                    exitCode: failures.isEmpty ? 3 : 1)
+            }
+        }
+    }
 
     struct Save: AsyncParsableCommand {
         static let configuration = CommandConfiguration(
@@ -27,20 +54,24 @@ struct BackupCommand: ParsableCommand {
                 FILE is verified and written atomically. It is not encrypted, and gives full \
                 control of the cluster. Volumes are copied after the store, and each claim is \
                 listed as saved, changed during the copy, or missing. Exits with 3 if FILE was \
-                written but holds less of the local volumes than was asked for.
+                written but lacks a good copy of a local volume.
                 """)
 
         @Argument(help: "Output file.") var file: String
         @Flag(help: "Include the local volumes of all nodes.") var withVolumes: Bool = false
-        @Flag(help: "Copy each volume as of one instant, pausing its writers.")
-        var consistent: Bool = false
+        @Flag(
+            inversion: .prefixedNo,
+            help: "Whether writers pause for a copy as of one instant, as they do by default.")
+        var consistent: Bool?
         @OptionGroup var place: AnyDirectoryFlags
         @OptionGroup var remote: BackupRemoteFlags
 
-        private var mode: VolumeMode { consistent ? .consistent : withVolumes ? .live : .omitted }
+        private var mode: VolumeMode {
+            !withVolumes ? .omitted : consistent == false ? .live : .consistent
+        }
 
         func validate() throws {
-            if consistent, !withVolumes {
+            if consistent != nil, !withVolumes {
                 throw ValidationError("--consistent needs --with-volumes")
             }
         }
@@ -54,11 +85,11 @@ struct BackupCommand: ParsableCommand {
                     ? nil : try BackupSettings.resolve(remote.request, in: place.directory)
                 if Files.isDirectory(file) { throw CommandError("\(file) is a folder") }
                 let (report, aside) = try await save(maker)
-                try? BackupCatalog.noteSaved(file, in: place.directory)
+                try? BackupListing.noteSaved(file, in: place.directory)
                 print("saved \(report.summary) to \(file)")
                 for line in report.contents?.lines ?? [] { print(line) }
                 if let aside {
-                    try? BackupCatalog.noteSaved(aside, in: place.directory)
+                    try? BackupListing.noteSaved(aside, in: place.directory)
                     print("note: the earlier file may hold more, and is now \(aside)")
                 }
                 if let copy, let target = copy.remote {
@@ -66,7 +97,8 @@ struct BackupCommand: ParsableCommand {
                         time: WallTime(milliseconds: report.header.createdMilliseconds),
                         series: maker.series + "-manual", revision: report.header.revision)
                     let sent: BackupRemote = try target.upload(
-                        file, as: name, to: copy.recipients, host: place.directory.path)
+                        file, as: name, to: copy.recipients, host: place.directory.path
+                    ).copy
                     print("copied to \(sent)")
                 }
                 guard !report.isComplete else { return }
@@ -97,7 +129,7 @@ struct BackupCommand: ParsableCommand {
             let report: BackupReport =
                 if let stopped { stopped } else { try await saveRunning(maker, to: staged) }
             let aside: String? = try await onThread {
-                try BackupRetention.setAside(file, replacedBy: report)
+                try report.setAside(file)
             }
             try Files.rename(staged, to: file)
             try Files.syncFolder(of: file)
@@ -175,14 +207,35 @@ struct BackupCommand: ParsableCommand {
                     for line in found.lines { print(line) }
                     return noteOrigin(isOfCluster: found.isOfCluster)
                 }
-                let report: BackupReport = try BackupMaker.verify(
-                    file, identity: backupIdentity, host: host)
+                let report: BackupReport = try verifyFile(host: host)
                 let header: BackupFile.Header = report.header
                 let verdict: String = report.isComplete ? "in order" : "intact but incomplete"
                 print("\(file) is \(verdict): \(report.summary)")
                 let old: String = "note: release 0.3 made it, which did not list the claims"
                 for line in report.contents?.lines ?? [old] { print(line) }
                 noteOrigin(isOfCluster: clusterID == header.clusterID)
+            }
+        }
+
+        /// Records the result if the file is a backup of the cluster on this host.
+        private func verifyFile(host: String?) throws -> BackupReport {
+            func note(_ failure: String?) {
+                guard let host, unsafe access(host, W_OK) == 0, unsafe access(file, R_OK) == 0
+                else { return }
+                do {
+                    try BackupAdministration(DataDirectory(host)).noteVerified(
+                        file, failure: failure)
+                } catch {
+                    say("warning: the result is not recorded: \(error)", to: 2)
+                }
+            }
+            do {
+                let report = try BackupMaker.verify(file, identity: backupIdentity, host: host)
+                note(nil)
+                return report
+            } catch {
+                note("\(error)")
+                throw error
             }
         }
 
@@ -208,7 +261,7 @@ struct BackupCommand: ParsableCommand {
             }
         }
 
-        private func entries() async throws -> Set<BackupCatalog.Entry> {
+        private func entries() async throws -> Set<BackupListing.Entry> {
             if let repository {
                 let request = password.request(for: repository, identity: nil, in: place.directory)
                 guard let source = try RepositorySource(request) else {
@@ -217,25 +270,24 @@ struct BackupCommand: ParsableCommand {
                 return Set(try await onThread { try source.entries() })
             }
             _ = try BackupMaker(place.directory)
-            var entries = Set(try BackupCatalog.local(place.directory))
+            var published: [BackupListing.Entry] = []
             do {
-                entries.formUnion(
-                    try await BackupCatalog.published(in: try await place.impatientStore()))
+                published = try await BackupListing.published(in: try await place.impatientStore())
             } catch {
                 print("note: the store does not answer, so these are only this host's files")
                 say("warning: \(await place.reason(for: error))", to: 2)
             }
-            return entries
+            return Set(try BackupListing.all(place.directory, published: published))
         }
 
         func run() async throws {
             try await reportingErrors {
                 let entries = try await entries()
-                let rows: [[String]] = BackupCatalog.oldestFirst(entries).map { entry in
+                let rows: [[String]] = BackupListing.oldestFirst(entries).map { entry in
                     [
                         entry.created, entry.server, entry.kind,
                         entry.revision.map(String.init) ?? "-", entry.bytes.map(byteText) ?? "-",
-                        entry.location, entry.claims?.text ?? "-",
+                        entry.location, entry.claimsText ?? "-",
                     ].map(ChangeText.printable)
                 }
                 let heads: [String] = [

@@ -22,7 +22,9 @@ struct BackupFlags: ParsableArguments {
     @Flag(inversion: .prefixedNo, help: "Whether backups hold the local volumes of all nodes.")
     var backupVolumes: Bool?
 
-    @Flag(inversion: .prefixedNo, help: "Whether writers pause for a copy as of one instant.")
+    @Flag(
+        inversion: .prefixedNo,
+        help: "Whether writers pause for a copy as of one instant, as they do by default.")
     var backupConsistent: Bool?
 
     @OptionGroup var remote: BackupRemoteFlags

@@ -54,7 +54,8 @@ struct VolumeCommand: ParsableCommand {
             abstract: "List each local volume with its node, size and last good backup.",
             discussion: """
                 SIZE is what the volume takes on its disk. A volume is Stranded if its node was \
-                removed, and Lost if its directory is gone.
+                removed, and Lost if its directory is gone. A directory that no volume uses is \
+                Unclaimed.
                 """)
 
         @OptionGroup var place: AnyDirectoryFlags
@@ -65,8 +66,8 @@ struct VolumeCommand: ParsableCommand {
                 let hasBackups: Bool = try place.directory.readLayout().externalStore == nil
                 if hasBackups { _ = try BackupMaker(place.directory) }
                 let listing = try await VolumeListing(place.directory)
-                let published: [BackupCatalog.Entry] =
-                    hasBackups ? try await BackupCatalog.published(in: place.impatientStore()) : []
+                let published: [BackupListing.Entry] =
+                    hasBackups ? try await BackupListing.published(in: place.impatientStore()) : []
                 let (rows, problems) = try await onThread { try listing.rows(published: published) }
                 let cells: [[String]] = rows.map { row in
                     [

@@ -1,5 +1,6 @@
 import Backup
 import Basics
+import Catalogue
 import Host
 import Settings
 
@@ -39,6 +40,22 @@ struct BackupIndex {
         }
     }
 
+    /// A file in the folder of the scheduled backups goes by its name, as its remote copy does.
+    static func id(of path: String, folder: String) -> String {
+        Files.folder(of: path) == folder ? String(path.dropFirst(folder.count + 1)) : path
+    }
+
+    func item(_ path: String, named name: BackupName, folder: String) -> CatalogueItem? {
+        var item = CatalogueItem(
+            id: Self.id(of: path, folder: folder), location: path, name: name, contents: nil)
+        do { item.contents = try report(of: path).contents } catch {
+            // Retention may have removed it meanwhile.
+            if (try? Files.isPresent(path)) == false { return nil }
+            item.damage = Damage("\(error)")
+        }
+        return item
+    }
+
     func remember(_ report: BackupReport) {
         guard let contents = report.contents else { return }
         try? Files.makeDirectory(folder, mode: 0o700)
@@ -54,9 +71,16 @@ struct BackupIndex {
     }
 
     /// A copy on the remote is encrypted, and may outlast its file.
-    func remember(_ contents: BackupContents, uploadedAs name: BackupName) throws {
+    func remember(_ contents: BackupContents?, sum: String, uploadedAs name: BackupName) throws {
         try Files.makeDirectories(remoteFolder)
+        try Files.replace("\(remoteFolder)/\(name.text).sha256", with: Bytes(sum.utf8), syncs: true)
+        guard let contents else { return }
         try Files.replace("\(remoteFolder)/\(name.text)", with: try JoinCoding.encode(contents))
+    }
+
+    /// Nil for an upload of release 0.5.
+    func sum(uploadedAs name: BackupName) throws -> String? {
+        try Files.readTextIfPresent("\(remoteFolder)/\(name.text).sha256")
     }
 
     func contents(uploadedAs name: BackupName) throws -> BackupContents {
@@ -64,7 +88,7 @@ struct BackupIndex {
     }
 
     func forgetUploads(allBut names: [String]) throws {
-        let kept = Set(names.compactMap { BackupName($0)?.text })
+        let kept = Set(names.compactMap { BackupName($0)?.text }.flatMap { [$0, $0 + ".sha256"] })
         for name in try Files.entriesIfPresent(remoteFolder) where !kept.contains(name) {
             Files.remove("\(remoteFolder)/\(name)")
         }

@@ -1,6 +1,8 @@
 import Backup
 import Basics
+package import Catalogue
 import Disks
+import Documents
 import Glibc
 import Host
 import Keyspace
@@ -10,10 +12,12 @@ import Supervisor
 
 /// Writes backups of the cluster in one data directory. All calls block.
 package struct BackupMaker: Sendable {
-    /// These describe a moment or this host, not the cluster.
-    private static let transient: Set<String> = [
-        "joining.json", "manifests.json", "named.json", "servers.json", BackupCatalog.savedName,
+    /// The files of a data directory that belong in a backup, beside the keys.
+    private static let settingNames: Set<String> = [
+        "backup.json", "cluster.json", "flags.json", "host.json", "network.json", "runtime.json",
+        "settings.json",
     ]
+    private static let keySuffixes: [String] = [".crt", ".key", ".keys", ".pem", ".pub", ".json"]
 
     private let directory: DataDirectory
     private let layout: ClusterLayout
@@ -65,9 +69,10 @@ package struct BackupMaker: Sendable {
             var found: [VolumeCollector.Supplier] = []
             if isRunning || !isOwn {
                 found.append(
-                    VolumeCollector.Supplier(node: node) { _ in
+                    VolumeCollector.Supplier(node: node) { skipped in
                         guard isRunning else { throw CommandError("this server is stopped") }
-                        return try VolumeTransfer.fetch(node: node, mode, through: directory)
+                        return try VolumeTransfer.fetch(
+                            node: node, mode, skipping: skipped, through: directory)
                     })
             }
             if isOwn {
@@ -89,7 +94,9 @@ package struct BackupMaker: Sendable {
 
     /// The volumes of the running cluster.
     func volumes(of inventory: ClaimInventory, _ mode: VolumeMode) throws -> VolumeCollector {
-        VolumeCollector(try suppliers(inventory, mode, isRunning: true), for: inventory, mode)
+        VolumeCollector(
+            try suppliers(inventory, mode, isRunning: true), for: inventory, mode,
+            cluster: try directory.clusterMark())
     }
 
     /// Writes a backup around a snapshot and reads it back. `path` changes only if both succeed.
@@ -107,11 +114,12 @@ package struct BackupMaker: Sendable {
             }
         }
         let suppliers = try refusals ?? suppliers(inventory, mode, isRunning: isRunning)
-        let volumes = VolumeCollector(suppliers, for: inventory, mode)
-        let keys: [String] = try files(in: directory.pkiPath).filter { !$0.hasSuffix(".new") }
-        let settings: [String] = try files(in: directory.path).filter {
-            $0.hasSuffix(".json") && !Self.transient.contains($0)
+        let volumes = VolumeCollector(
+            suppliers, for: inventory, mode, cluster: try directory.clusterMark())
+        let keys: [String] = try files(in: directory.pkiPath).filter {
+            Self.keySuffixes.contains(where: $0.hasSuffix)
         }
+        let settings: [String] = try files(in: directory.path).filter(Self.settingNames.contains)
         let own = BackupFile.Header(
             clusterID: header.clusterID, revision: header.revision,
             createdMilliseconds: header.createdMilliseconds, server: server ?? "",
@@ -220,9 +228,20 @@ package struct BackupMaker: Sendable {
     ) throws -> BackupFile.Source {
         switch member {
         case .key(let name): try Self.pieces(of: "\(directory.pkiPath)/\(name)")
+        case .setting("flags.json"): try flagsWithoutEnvironment()
         case .setting(let name): try Self.pieces(of: "\(directory.path)/\(name)")
         default: snapshot
         }
+    }
+
+    /// The environment is this host's, and the address of its proxy may hold a password.
+    private func flagsWithoutEnvironment() throws -> BackupFile.Source {
+        // A damaged file must not keep backups from being made.
+        var flags: JSON =
+            (try? JSON.parse(try Files.load(directory.path + "/flags.json"))) ?? ["format": 1]
+        flags["environment"] = nil
+        var bytes: Bytes? = flags.bytes()
+        return { bytes.take() }
     }
 
     static func pieces(of path: String) throws -> BackupFile.Source {

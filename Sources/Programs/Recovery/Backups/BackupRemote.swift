@@ -1,5 +1,6 @@
 import Backup
 import Basics
+package import Catalogue
 import Disks
 import Glibc
 import Host
@@ -66,11 +67,10 @@ package struct BackupRemote: Sendable, Hashable, CustomStringConvertible {
     }
 
     /// Encrypts a backup beside itself and uploads that into this folder. The copy appears under
-    /// its name only when it is whole. Returns the copy.
-    @discardableResult
+    /// its name only when it is whole. Returns the copy and its SHA-256.
     package func upload(
         _ file: String, as name: BackupName, to recipients: [String], host: String?
-    ) throws -> BackupRemote {
+    ) throws -> (copy: BackupRemote, sum: String) {
         let sealed: String = file + ".age.new"
         let room = try DiskClaim(.temporaryCopy, in: Files.folder(of: file), host: host)
         defer { room.release() }
@@ -85,7 +85,12 @@ package struct BackupRemote: Sendable, Hashable, CustomStringConvertible {
             _ = try rclone(["copyto", "--ignore-times"], [DataDirectory(sealed).path, part.text])
         }
         try rclone(["moveto"], [part.text, copy.text])
-        return copy
+        return (copy, try Files.sha256(sealed))
+    }
+
+    /// Reads every byte of this file.
+    func sha256() throws -> String {
+        String(try rclone(["hashsum", "sha256", "--download"], [text]).prefix(64))
     }
 
     func delete(_ name: String) throws { try rclone(["deletefile"], [appending(name).text]) }

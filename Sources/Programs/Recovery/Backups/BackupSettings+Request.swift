@@ -12,7 +12,7 @@ extension BackupSettings {
                 .backupEvery: everySeconds.map(Setting.text(seconds:)),
                 .backupKeep: keep.map(String.init),
                 .backupVolumes: hasVolumes ? "true" : nil,
-                .backupConsistent: isConsistent == true ? "true" : nil,
+                .backupConsistent: isConsistent.map(String.init),
                 .backupRemote: remoteText,
                 .backupRecipient: recipients.isEmpty ? nil : recipients.joined(separator: "\n"),
                 .backupRepository: repository,
@@ -24,9 +24,7 @@ extension BackupSettings {
             everySeconds = Setting.seconds(newValue.text(.backupEvery))
             keep = Int(newValue.text(.backupKeep)).map { max($0, 1) }
             hasVolumes = newValue.has(.backupVolumes)
-            if newValue.has(.backupConsistent) != (isConsistent == true) {
-                isConsistent = newValue.has(.backupConsistent) ? true : nil
-            }
+            isConsistent = Bool(newValue.text(.backupConsistent))
             remoteText = newValue.usable(.backupRemote)
             // Release 0.4 does not start with recipients and no remote.
             recipients = remoteText == nil ? [] : Self.recipients(in: newValue)
@@ -50,7 +48,7 @@ extension BackupSettings {
         let wanted = settings.values.overlaid(with: given)
         guard
             wanted.has(.backupVolumes) || wanted.has(.backupRepository)
-                || !given.has(.backupConsistent)
+                || given[.backupConsistent] != "true"
         else {
             throw CommandError("--backup-consistent needs --backup-volumes or --backup-repository")
         }
@@ -69,7 +67,6 @@ extension BackupSettings {
             try checkRepository(wanted, in: directory)
         }
         settings.values = wanted
-        if given[.backupConsistent] != nil { settings.isConsistent = request.isConsistent }
         settings.folder = request.folder.map { DataDirectory($0).path } ?? settings.folder
         return settings
     }

@@ -1,5 +1,6 @@
 import Backup
 import Basics
+import Catalogue
 import Host
 import Joining
 import Keyspace
@@ -17,6 +18,16 @@ struct BackupSource: Sendable {
     let store: any Store
     let isStoreOnly: Bool
 
+    /// The catalogue of backups of this store.
+    func catalogue(_ items: [CatalogueItem], _ findings: Findings) -> Catalogue {
+        Catalogue(items, findings, reached: store.newestRevision ?? .max, now: .now())
+    }
+
+    /// Whether this server's schedule has made the backup.
+    func isOwn(_ name: BackupName) -> Bool {
+        [maker.series, maker.series + BackupName.volumesMark].contains(name.series)
+    }
+
     /// Writes a backup file of the current state. Blocks.
     ///
     /// - Parameter failure: why the volumes are left out after all. Such backups are counted apart.
@@ -28,7 +39,7 @@ struct BackupSource: Sendable {
             try await answer { replica.readLinearizably($0) }
         }
         let now = WallTime.now()
-        let mark = mode == .omitted || failure != nil ? "" : BackupCatalog.volumesMark
+        let mark = mode == .omitted || failure != nil ? "" : BackupName.volumesMark
         var stream: SnapshotStream? = try keyspace.snapshot(
             clusterID: replica.clusterID, createdMilliseconds: now.milliseconds)
         guard let header = stream?.header else { throw CommandError("the store gave no snapshot") }
@@ -50,15 +61,16 @@ struct BackupSource: Sendable {
         return (name, inventory, report)
     }
 
-    func isAnyReady(_ nodes: Set<String>) async throws -> Bool {
+    func ready(among nodes: Set<String>) async throws -> Set<String> {
+        var ready: Set<String> = []
         for node in nodes {
             let key = ResourceKind.node.key(namespace: "", name: node)
             guard let found = try await store.record(key) else { continue }
             let conditions = CoreV1.Node(try Object.decode(found, as: .node)).status.conditions
             if conditions.contains(where: { $0.type == "Ready" && $0.status == "True" }) {
-                return true
+                ready.insert(node)
             }
         }
-        return false
+        return ready
     }
 }

@@ -1,5 +1,7 @@
 import Basics
+import Catalogue
 package import Documents
+import Joining
 import Keyspace
 import Kinds
 import Objects
@@ -20,14 +22,15 @@ package struct ClaimInventory {
         let place: Place
     }
 
-    /// The reason for a claim that may have a local volume, for all that is known.
-    static let unreadable: String = "its stored object cannot be decoded"
-    /// A field of what stands in for such an object.
+    static let exclusion: String = "its annotation \(BackupContents.exclusionKey) leaves it out"
+    /// A field of what stands in for an object that cannot be decoded.
     private static let unreadableMark: String = "martlet.io/unreadable"
 
     let items: [Item]
     /// Those with any local volume.
     let nodes: Set<String>
+    /// The volumes of the claims that want no backup.
+    let excluded: Set<VolumePlace>
 
     /// By the subject of a claim: its running pods that have commands for backups.
     private var commandPods: [String: [String]] = [:]
@@ -38,17 +41,22 @@ package struct ClaimInventory {
             if let name = AnyKind(volume).metadata.name.ifPresent { byName[name] = volume }
         }
         var bound: Set<String> = []
+        var excluded: Set<VolumePlace> = []
         var items: [Item] = claims.map { json in
             let claim = CoreV1.PersistentVolumeClaim(json)
             let subject: String = "claim \(claim.metadata.namespace)/\(claim.metadata.name)"
             let wanted: String = claim.spec.volumeName
             guard (byName[wanted] ?? json)[Self.unreadableMark] == nil else {
-                return Item(subject: subject, place: .elsewhere(Self.unreadable))
+                return Item(subject: subject, place: .elsewhere(BackupContents.undecodable))
             }
             guard let volume: JSON = byName[wanted] else {
                 return Item(subject: subject, place: .elsewhere("it is bound to no volume"))
             }
             bound.insert(wanted)
+            if Self.isExcluded(json), let local = LocalVolume(volume) {
+                excluded.formUnion(local.places)
+                return Item(subject: subject, place: .elsewhere(Self.exclusion))
+            }
             let other: Item.Place = .elsewhere("only the volumes of local-path are copied")
             return Item(subject: subject, place: LocalVolume(volume).map { .local($0) } ?? other)
         }
@@ -56,7 +64,7 @@ package struct ClaimInventory {
         items += local.filter { $0.isRetained && !bound.contains($0.name) }
             .map { Item(subject: "volume \($0.name)", place: .local($0)) }
         self.items = items.sorted { $0.subject < $1.subject }
-        nodes = Set(local.map(\.node))
+        (nodes, self.excluded) = (Set(local.map(\.node)), excluded)
         for pod in pods.map({ CoreV1.Pod($0) }) where pod.status.phase == "Running" {
             guard VolumeUser.hasCommands(pod.json) else { continue }
             let (namespace, name) = (pod.metadata.namespace, pod.metadata.name)
@@ -68,6 +76,25 @@ package struct ClaimInventory {
                     "\(namespace)/\(name)")
             }
         }
+    }
+
+    static func isExcluded(_ claim: JSON) -> Bool {
+        AnyKind(claim).metadata.annotations[BackupContents.exclusionKey] == "true"
+    }
+
+    /// The subjects of a running cluster that should have a good copy.
+    static func owed(in store: any Store) async throws -> Set<String> {
+        let stored =
+            try await store.records(under: ResourceKind.persistentVolumeClaim.prefix().start)
+            + store.records(under: ResourceKind.persistentVolume.prefix().start)
+        let items = try ClaimInventory { range in stored.filter { range.contains($0.key) } }.items
+        return Set(
+            items.compactMap { item -> String? in
+                switch item.place {
+                case .local, .elsewhere(BackupContents.undecodable): item.subject
+                case .elsewhere: nil
+                }
+            })
     }
 
     /// `NAMESPACE/NAME` of the claim that is bound to the volume there.

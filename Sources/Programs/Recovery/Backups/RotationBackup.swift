@@ -1,4 +1,5 @@
 package import Basics
+import Catalogue
 import Glibc
 import Host
 import Joining

@@ -1,5 +1,6 @@
 package import Backup
 import Basics
+package import Catalogue
 import Host
 import Settings
 
@@ -9,7 +10,7 @@ package final class VolumeCollector {
     /// A place that may have volumes of a node.
     package struct Supplier {
         let node: String
-        /// Is told the volumes that the backup already holds, which are skipped anyway.
+        /// Is told the volumes that the backup already holds or excludes, which are skipped anyway.
         let open: (_ held: Set<String>) throws -> VolumeEvent.Source
 
         package init(node: String, open: @escaping (Set<String>) throws -> VolumeEvent.Source) {
@@ -23,10 +24,16 @@ package final class VolumeCollector {
     private var suppliers: ArraySlice<Supplier>
     private var current: (node: String, events: VolumeEvent.Source)?
     private let mode: VolumeMode
+    private let cluster: String?
+    private let excluded: Set<VolumePlace>
     /// Nil once the list is written.
     private var inventory: ClaimInventory?
 
-    package init(_ suppliers: [Supplier], for inventory: ClaimInventory, _ mode: VolumeMode) {
+    package init(
+        _ suppliers: [Supplier], for inventory: ClaimInventory, _ mode: VolumeMode,
+        cluster: String? = nil
+    ) {
+        (self.cluster, excluded) = (cluster, inventory.excluded)
         (self.suppliers, self.inventory, self.mode) = (suppliers[...], inventory, mode)
     }
 
@@ -41,7 +48,9 @@ package final class VolumeCollector {
 
     /// The list, once all volumes have been read.
     func contents(_ inventory: ClaimInventory) -> BackupContents {
-        BackupContents(inventory, mode: mode, outcomes: outcomes, failures: failures)
+        var contents = BackupContents(inventory, mode: mode, outcomes: outcomes, failures: failures)
+        contents.cluster = cluster
+        return contents
     }
 
     /// As `nextMember`, without the list.
@@ -69,6 +78,7 @@ package final class VolumeCollector {
 
     private func held(of node: String) -> Set<String> {
         Set(outcomes.filter { $0.key.node == node && $0.value.state != .missing }.map(\.key.name))
+            .union(excluded.filter { $0.node == node }.map(\.name))
     }
 
     private func openNext() -> (node: String, events: VolumeEvent.Source)? {
@@ -83,7 +93,8 @@ package final class VolumeCollector {
     private func fail(_ node: String, _ error: any Error) {
         current = nil
         failures[node] = failures[node] ?? "\(error)"
-        for (place, outcome) in outcomes where place.node == node && outcome == .unchecked {
+        for (place, outcome) in outcomes
+        where place.node == node && outcome.remark == VolumeOutcome.unchecked.remark {
             outcomes[place] = outcome.adding(["its agent may have left files out: \(error)"])
         }
     }
@@ -91,10 +102,13 @@ package final class VolumeCollector {
     private func pieces(
         of place: VolumePlace, _ events: @escaping VolumeEvent.Source
     ) -> BackupFile.Source {
-        { [self] in
+        var bytes: UInt64 = 0
+        return { [self] in
             do {
                 switch try events() {
-                case .data(let piece)?: return piece
+                case .data(let piece)?:
+                    bytes += UInt64(piece.count)
+                    return piece
                 case .end(let outcome)?: outcomes[place] = outcome
                 case .begin?, nil: throw CommandError("its agent's answer is invalid")
                 }
@@ -103,6 +117,7 @@ package final class VolumeCollector {
                 outcomes[place] = .missing("\(error)")
             }
             guard outcomes[place]?.state != .missing else { throw BackupFile.Withdrawal() }
+            outcomes[place]?.bytes = bytes
             return nil
         }
     }

@@ -1,3 +1,5 @@
+import Catalogue
+
 /// The order of a move, as a pure state machine.
 ///
 /// Only `commit` changes which copy is in use, and the store accepts it only under the hold. The

@@ -1,5 +1,6 @@
 import Backup
 import Basics
+import Catalogue
 import HTTP
 import Host
 import Settings

@@ -1,4 +1,5 @@
 import Basics
+import Catalogue
 import Documents
 import History
 import Host

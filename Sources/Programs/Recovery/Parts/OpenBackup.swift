@@ -1,19 +1,24 @@
 import Backup
 import Basics
+import Catalogue
 import Encryption
 import Host
 import Settings
 
-/// One backup, wherever it is kept, as far as the restore of a part needs it. All calls block.
-protocol OpenBackup: Sendable {
+/// One backup, wherever it is kept, as far as a restore needs it. All calls block.
+protocol OpenBackup {
     /// How to name it.
     var shown: String { get }
     var made: WallTime { get }
 
     /// As they were saved or, with a time, as they were then.
     func objects(of part: PartName, at time: WallTime?) throws -> PartObjects
-    /// What it holds of the volume; `missing` with the reason if it holds nothing.
-    func outcome(at place: VolumePlace) -> VolumeOutcome
+    var contents: BackupContents { get }
+    /// The name of its store, as in `BackupRank`.
+    var line: String { get }
+
+    /// The `clusterMark` of the cluster that made it.
+    func cluster() throws -> String?
     /// Gives `take` a tar archive of each volume, and shows the progress. An archive may throw
     /// `BackupFile.Withdrawal`, and is then given again from its beginning.
     func read(
@@ -30,40 +35,46 @@ struct OpenBackupFile: OpenBackup {
     private let path: String
     private let source: String
     private let scratch: String
-    private let header: BackupFile.Header
-    private let contents: BackupContents?
-    private let held: Set<VolumePlace>
+    let header: BackupFile.Header
+    let contents: BackupContents
     private let keys: SecretKeys?
+    private let mark: String?
+    /// Whether damage is passed over, so that archives may throw `BackupFile.Gap`.
+    let salvages: Bool
 
-    /// Checks every byte of the file.
+    /// Checks every byte of the file, and leaves its snapshot at `scratch/snapshot`.
     ///
     /// - Parameters:
     ///   - source: what the user named; a log archive may lie beside it.
     ///   - scratch: a folder of its own, which may hold the file.
-    init(_ chosen: RestoreSource.Chosen, source: String, scratch: String) throws {
-        let staging = DataDirectory(scratch + "/unpacked")
-        defer { Files.remove(staging.path) }
-        var unpacked = BackupUnpacker.Unpacked()
-        var seen: Set<VolumePlace> = []
+    ///   - target: gets the keys and the settings.
+    init(
+        _ chosen: RestoreSource.Chosen, source: String, scratch: String,
+        into target: DataDirectory? = nil, salvages: Bool = false
+    ) throws {
+        let staging = target ?? DataDirectory(scratch + "/unpacked")
+        defer { if target == nil { Files.remove(staging.path) } }
+        Files.remove(scratch + "/snapshot")
         do {
             let reader = try BackupReader(chosen.path)
+            if salvages { try reader.salvage() }
             header = reader.header
-            try BackupUnpacker(staging: staging, server: "", scratch: scratch)
-                .run(reader, snapshot: scratch + "/snapshot", into: &unpacked) { place in
-                    seen.insert(place)
-                    return false
-                }
+            contents = try BackupUnpacker(staging: staging, scratch: scratch).run(
+                reader, snapshot: scratch + "/snapshot")
         } catch {
             throw CommandError(
                 CommandError(wrapping: error).message.replacing(chosen.path, with: chosen.shown))
         }
         (shown, path, self.source, self.scratch) = (chosen.shown, chosen.path, source, scratch)
-        contents = unpacked.contents
-        held = unpacked.contents.map { seen.intersection($0.held) } ?? seen
+        (mark, self.salvages) = (try staging.clusterMark(), salvages)
         keys = try Files.readTextIfPresent(staging.pkiPath + "/secrets.keys").map {
             try SecretKeys(file: $0)
         }
     }
+
+    var line: String { BackupRank.line(of: header.clusterID) }
+
+    func cluster() -> String? { mark }
 
     var made: WallTime { WallTime(milliseconds: header.createdMilliseconds) }
 
@@ -76,20 +87,13 @@ struct OpenBackupFile: OpenBackup {
         return try PartObjects(part, snapshot: snapshot, keys: keys)
     }
 
-    func outcome(at place: VolumePlace) -> VolumeOutcome {
-        let listed: VolumeOutcome? = contents?.records.first { $0.place == place }?.outcome
-        if held.contains(place) { return listed ?? VolumeOutcome(state: .saved) }
-        let unlisted: String =
-            header.volumeNodes.isEmpty ? BackupContents.withoutVolumes : "it was not saved"
-        return .missing(listed?.problem ?? listed?.remark ?? unlisted)
-    }
-
     func read(
         _ places: Set<VolumePlace>,
         _ take: (VolumePlace, @escaping BackupFile.Source) throws -> Void
     ) throws {
         let reader = try BackupReader(path)
         guard reader.header == header else { throw CommandError("\(shown) has been replaced") }
+        if salvages { try reader.salvage() }
         var progress = ProgressBar()
         defer { progress.finish() }
         func next() throws -> Bytes? {
@@ -108,7 +112,8 @@ struct OpenBackupFile: OpenBackup {
             case .volume(let node, let name)?:
                 try offer(VolumePlace(node: node, name: name), next)
                 // Skipping takes as long as reading, and would show no progress.
-                do { while try next() != nil {} } catch is BackupFile.Withdrawal {}
+                do { while try next() != nil {} } catch is BackupFile.Withdrawal, is BackupFile.Gap
+                {}
             case .volumes(let node)? where wanted.contains { $0.node == node }:
                 let events: VolumeEvent.Source = VolumeEvent.splitting(next, outcome: .unchecked)
                 while let event: VolumeEvent = try events() {

@@ -1,23 +1,38 @@
 import Backup
 import Basics
+import Catalogue
+import Host
 
 /// A backup in a repository: the objects are in a fetched file, and the volumes are streamed.
-struct OpenRepositoryBackup: OpenBackup {
-    let cluster: OpenBackupFile
+final class OpenRepositoryBackup: OpenBackup {
     let stored: RepositoryBackup
+    let contents: BackupContents
+    private let scratch: String
+    /// It is fetched only when it is needed.
+    private var file: OpenBackupFile?
 
-    var shown: String { stored.shown }
-    var made: WallTime { cluster.made }
-
-    func objects(of part: PartName, at time: WallTime?) throws -> PartObjects {
-        try cluster.objects(of: part, at: time)
+    init(_ stored: RepositoryBackup, file: OpenBackupFile? = nil, scratch: String) {
+        (self.stored, self.file, self.scratch, contents) = (stored, file, scratch, stored.contents)
     }
 
-    func outcome(at place: VolumePlace) -> VolumeOutcome {
-        let contents = stored.manifest.contents
-        let listed = contents.records.first { $0.place == place }?.outcome
-        if contents.held.contains(place) { return listed ?? VolumeOutcome(state: .saved) }
-        return .missing(listed?.problem ?? listed?.remark ?? "it was not saved")
+    var shown: String { stored.shown }
+    var made: WallTime { file?.made ?? stored.item.name.time }
+    var line: String { stored.item.name.rank.line }
+
+    func cluster() throws -> String? { try contents.cluster ?? fetched().cluster() }
+
+    func objects(of part: PartName, at time: WallTime?) throws -> PartObjects {
+        try fetched().objects(of: part, at: time)
+    }
+
+    private func fetched() throws -> OpenBackupFile {
+        if let file { return file }
+        try Files.makeDirectories(scratch)
+        let new = try OpenBackupFile(
+            try RestoreSource.Chosen(stored, scratch: scratch),
+            source: stored.listing.restic.location, scratch: scratch)
+        file = new
+        return new
     }
 
     func read(
@@ -27,5 +42,5 @@ struct OpenRepositoryBackup: OpenBackup {
         try stored.readVolumes(places.contains, take)
     }
 
-    func close() { cluster.close() }
+    func close() { file.take()?.close() }
 }

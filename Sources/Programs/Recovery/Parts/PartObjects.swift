@@ -90,15 +90,15 @@ struct PartObjects {
 
     /// The bound claims by name, each with its volume if that is local. Those of a namespace that
     /// were about to end, alone or with their pods, do not count.
-    var claims: [(name: String, volume: LocalVolume?)] {
-        objects.compactMap { key, json -> (name: String, volume: LocalVolume?)? in
+    var claims: [(name: String, volume: LocalVolume?, isExcluded: Bool)] {
+        objects.compactMap { key, json -> (name: String, volume: LocalVolume?, isExcluded: Bool)? in
             guard ResourceKind.persistentVolumeClaim.prefix().contains(key) else { return nil }
             let claim = Object(kind: .persistentVolumeClaim, json: json)
             guard !CoreV1.PersistentVolumeClaim(json).spec.volumeName.isEmpty,
                 part.claim != nil || !claim.isBeingDeleted && claim.controllerOwner?.kind != "Pod"
             else { return nil }
             let volume: JSON? = Self.companion(of: json, at: key).flatMap { objects[$0] }
-            return (claim.name, volume.flatMap(LocalVolume.init))
+            return (claim.name, volume.flatMap(LocalVolume.init), ClaimInventory.isExcluded(json))
         }.sorted { $0.name < $1.name }
     }
 }

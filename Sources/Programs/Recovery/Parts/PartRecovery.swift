@@ -1,12 +1,32 @@
 import Basics
+import Catalogue
 package import Documents
 import Host
 import Objects
 package import Settings
+import Views
 
-/// Restores a claim or a namespace from a backup into the running cluster. All calls block.
+/// Restores a namespace, or claims of one, into the running cluster in one commit. All calls block.
 package final class PartRecovery {
-    private let target: PartName
+    /// Where the parts come from.
+    package struct Source {
+        let request: RestoreRequest
+        let isNamed: Bool
+        let listed: [BackupListing.Entry]
+
+        /// - Parameters:
+        ///   - isNamed: whether the user has named it. Only then may it give another cluster's
+        ///     data.
+        ///   - listed: the backups that the cluster knows.
+        package init(_ request: RestoreRequest, isNamed: Bool, listed: [BackupListing.Entry]) {
+            (self.request, self.isNamed, self.listed) = (request, isNamed, listed)
+        }
+    }
+
+    package let target: PartName
+    private let directory: DataDirectory
+    private let objects: [PartObjects]
+    private var warnings: [String]
     /// The parameters that a preview and the commit share.
     private let query: String
     private let found: FoundPart
@@ -19,22 +39,101 @@ package final class PartRecovery {
 
     /// Finds the part in the source, and checks the backups that it is in.
     package init(
-        _ part: PartName, as target: PartName, from request: RestoreRequest,
+        _ parts: [PartName], as newName: PartName?, from source: Source,
         into directory: DataDirectory, scratch: PartScratch, includesPrograms: Bool
     ) throws {
-        query =
-            "namespace=\(target.namespace)&withoutVolumes=\(request.skipsVolumes)"
-            + "&includePrograms=\(includesPrograms)"
-        (self.target, swap) = (target, VolumeSwap(directory))
+        (target, self.directory, swap) = (newName ?? parts[0], directory, VolumeSwap(directory))
         do { _ = try swap.call("GET", "/version") } catch {
             throw CommandError("a part is restored into a running cluster: \(error)")
         }
-        found = try FoundPart(part, request, scratch: scratch.path)
+        let shelf: BackupShelf
+        (found, shelf, warnings) = try Self.find(
+            parts, in: source, for: directory, scratch: "\(scratch.path)/of-\(parts[0].namespace)")
+        let allowsEmpty = found.hasExcludedClaims || source.request.skipsVolumes
+        query =
+            "namespace=\(target.namespace)&withoutVolumes=\(allowsEmpty)&includePrograms=\(includesPrograms)"
         var random = SystemRandomNumberGenerator()
-        names = Dictionary(found.volumes.map { ($0.claim, "pvc-" + Names.uid(using: &random)) }) {
-            $1
+        names = Dictionary(
+            found.search.found.map { ($0.claim, "pvc-" + Names.uid(using: &random)) }
+        ) { $1 }
+        objects = try found.objects()
+        problems = Set(objects.flatMap(\.unreadable)).sorted().map { "\($0) cannot be decoded" }
+        warnings += shelf.warnings + found.search.warnings
+        let samples = names.isEmpty ? [] : shelf.samples()
+        warnings += found.search.found.flatMap { doubts(about: $0, samples) }
+    }
+
+    private static func find(
+        _ parts: [PartName], in source: Source, for directory: DataDirectory, scratch: String
+    ) throws -> (FoundPart, BackupShelf, [String]) {
+        func shelf(_ owner: BackupShelf.Owner) throws -> BackupShelf {
+            try BackupShelf(
+                source.request, of: owner, listed: source.listed, salvages: false, scratch: scratch)
         }
-        problems = (found.objects?.unreadable ?? []).sorted().map { "\($0) cannot be decoded" }
+        let own = try shelf(.cluster(directory))
+        let advice =
+            "`martlet backup list REPOSITORY` shows them, and you can name one as the source"
+        do {
+            let others =
+                "the source also has backups of another cluster, which are passed over; " + advice
+            let found = try FoundPart(parts, source.request, on: own)
+            return (found, own, own.otherLines.isEmpty ? [] : [others])
+        } catch let absence as FoundPart.Absence where !own.otherLines.isEmpty {
+            guard source.isNamed else {
+                throw CommandError(
+                    "\(absence) of this cluster, but it has backups of another cluster; \(advice)")
+            }
+            let other = try shelf(
+                .newest(without: own.ownLines.union([try BackupMaker(directory).line])))
+            return (
+                try FoundPart(parts, source.request, on: other), other,
+                ["this is a backup of another cluster"]
+            )
+        }
+    }
+
+    /// A backup that was made after an accident is good, and holds nothing of value.
+    private func doubts(
+        about one: CopySearch.Found, _ samples: [(contents: BackupContents, made: WallTime)]
+    ) -> [String] {
+        var lines: [String] = []
+        let smaller = "the copy of \(one.subject) is much smaller than"
+        for (contents, made) in samples where lines.isEmpty {
+            guard
+                let bytes = contents.records.first(where: { $0.subject == one.subject })?.outcome
+                    .bytes, one.copy.isMuchSmaller(than: bytes)
+            else { continue }
+            lines.append(
+                "\(smaller) an earlier one of \(byteText(bytes)), which --to-time"
+                    + " \(made.rfc3339) takes"
+            )
+        }
+        guard target == found.name else { return lines }
+        // Small files take up to twice as much on a disk as in an archive.
+        if let bytes = try? presentSize(of: one.claim), one.copy.isMuchSmaller(than: bytes / 2) {
+            lines.append("\(smaller) the \(byteText(bytes)) that it replaces")
+        }
+        let taken = found.search.found.map(\.subject)
+        for record in one.backup.contents.records
+        where !taken.contains(record.subject) && target.claim != nil {
+            guard let place = record.place,
+                one.copy.record.outcome.companions?.contains(place.name) == true
+            else { continue }
+            lines.append(
+                "the pod of \(one.subject) also uses \(record.subject), which stays as it is;"
+                    + " --claim may be repeated"
+            )
+        }
+        return lines
+    }
+
+    private func presentSize(of claim: String) throws -> UInt64? {
+        let json = try swap.call(
+            "GET", "/api/v1/namespaces/\(target.namespace)/persistentvolumeclaims/\(claim)")
+        guard let name = CoreV1.PersistentVolumeClaim(json).spec.volumeName.ifPresent,
+            let volume = LocalVolume(try swap.call("GET", "/api/v1/persistentvolumes/\(name)"))
+        else { return nil }
+        return try NodeVolumes(directory: directory).measure(volume)?.bytes
     }
 
     private var body: JSON {
@@ -43,7 +142,8 @@ package final class PartRecovery {
             volumes[claim] = ["name": .string(name)]
             volumes[claim]?["node"] = places[claim].map { .string($0.node) }
         }
-        let objects: [JSONObject.Member] = (found.objects?.objects ?? [:]).map {
+        let all: [Bytes: JSON] = self.objects.reduce(into: [:]) { $0.merge($1.objects) { $1 } }
+        let objects: [JSONObject.Member] = all.map {
             JSONObject.Member(key: String(decoding: $0.key, as: UTF8.self), value: $0.value)
         }.sorted { $0.key < $1.key }
         return [
@@ -76,21 +176,37 @@ package final class PartRecovery {
 
     /// What comes from where. It names the nodes once there has been a preview.
     package var lines: [String] {
-        let data: [String] = found.volumes.compactMap { volume in
-            places[volume.claim].map {
-                "claim \(target.namespace)/\(target.claim ?? volume.claim) gets its data on"
+        let data: [String] = found.search.found.compactMap { volume in
+            let claim = target == found.name ? volume.claim : target.claim ?? volume.claim
+            return places[volume.claim].map {
+                "claim \(target.namespace)/\(claim) gets its data on"
                     + " \($0.node) from \(volume.origin)"
             }
         }
+        let notes: [String] =
+            (found.notes + problems).map { "note: \($0)" } + warnings.map { "warning: \($0)" }
         return (target.claim == nil ? ["\(target) gets its objects from \(found.origin)"] : [])
-            + data + (found.notes + problems).map { "note: " + $0 }
+            + data + notes
     }
 
     /// Copies the data to the nodes of the preview. No pod sees it yet.
     package func stage() throws {
-        try found.readVolumes { volume, archive in
+        try CopySearch.read(found.search.found) { volume, archive in
             guard let place: VolumePlace = places[volume.claim] else { return }
-            let omitted: String? = try swap.stage(archive, at: place)
+            let omitted: String?
+            do { omitted = try swap.stage(archive, at: place) } catch let error as RepositoryError
+                where error.cause == .damaged
+            {
+                guard let stored = (volume.backup as? OpenRepositoryBackup)?.stored else {
+                    throw error
+                }
+                BackupAdministration(directory).note(
+                    stored.reading(error, at: volume.place), of: stored.listing.restic.location)
+                throw CommandError(
+                    "\(error); take an older backup, or salvage this one with `martlet backup"
+                        + " extract`"
+                )
+            }
             problems += omitted.map { ["\(volume.claim) on \(place.node): \($0)"] } ?? []
         }
     }

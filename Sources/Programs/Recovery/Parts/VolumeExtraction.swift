@@ -1,14 +1,24 @@
+import Backup
+import Catalogue
 import Disks
 import Host
 package import Settings
 
 /// Gives the files of a claim in a backup, without a cluster.
 package enum VolumeExtraction {
-    /// Fills an absent or empty folder, wholly or not at all. Blocks.
-    ///
-    /// - Returns: where the data is from, and what this host refused of it.
+    package struct Result: Sendable {
+        package var origin: String = ""
+        package var warnings: [String] = []
+        /// What this host refused of the files.
+        package var omitted: String?
+        /// What a damaged backup has lost.
+        package var losses: [String] = []
+    }
+
+    /// Fills an absent or empty folder at once. Of a damaged copy, it gets the files that are
+    /// whole. Blocks.
     package static func run(_ claim: PartName, from request: RestoreRequest, to folder: String)
-        throws -> (origin: String, omitted: String?)
+        throws -> Result
     {
         let absolute: String = folder.hasPrefix("/") ? folder : "\(currentDirectory())/\(folder)"
         let target: String =
@@ -29,15 +39,44 @@ package enum VolumeExtraction {
         let scratch = try PartScratch(
             target + ".martlet-scratch", command: "martlet backup extract")
         defer { scratch.remove() }
-        let room = try DiskClaim(.download, in: scratch.path, host: nil)
-        var result: (origin: String, omitted: String?) = (request.source, nil)
-        try FoundPart(claim, request, scratch: scratch.path).readVolumes { volume, archive in
-            let work: String = "\(scratch.path)/\(PartScratch.treeName)"
-            let omitted: String? = try Files.unpackVolume(archive, in: work, to: target) {
-                try room.take(UInt64($0))
-            }
-            result = (volume.origin, omitted)
-        }
+        let shelf = try BackupShelf(
+            request, of: .newest(without: []), listed: [], salvages: true, scratch: scratch.path)
+        let search = try FoundPart([claim], request, on: shelf).search
+        var result = Result(warnings: shelf.warnings + search.warnings)
+        for one in search.found { try write(one, to: target, scratch: scratch.path, &result) }
         return result
+    }
+
+    private static func write(
+        _ one: CopySearch.Found, to target: String, scratch: String, _ result: inout Result
+    ) throws {
+        let room = try DiskClaim(.download, in: scratch, host: nil)
+        result.origin = one.origin
+        /// With the name of the archive's tree, it salvages.
+        func unpack(_ archive: @escaping BackupFile.Source, top: String?) throws {
+            var salvage: TarSalvage?
+            result.omitted = try Files.unpackVolume(
+                archive, in: "\(scratch)/\(PartScratch.treeName)", to: target
+            ) {
+                try room.take(UInt64($0))
+            } reading: { source in
+                salvage = top.map { TarSalvage(source, top: $0) }
+                return salvage?.next ?? TarReader(source).next
+            }
+            result.losses = salvage?.losses ?? []
+        }
+        do {
+            let isDamaged = (one.backup as? OpenBackupFile)?.salvages == true
+            try CopySearch.read([one]) { try unpack($1, top: isDamaged ? $0.place.name : nil) }
+        } catch let error as RepositoryError where error.cause == .damaged {
+            guard let stored = (one.backup as? OpenRepositoryBackup)?.stored,
+                let part = stored.manifest.volumes.first(where: { $0.place == one.place }),
+                let snapshot = stored.listing.snapshot(of: part)
+            else { throw error }
+            result.warnings.append("\(error)")
+            try unpack(
+                try stored.listing.restic.salvage(snapshot, scratch: scratch),
+                top: part.top ?? one.place.name)
+        }
     }
 }

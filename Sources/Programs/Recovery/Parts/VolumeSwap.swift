@@ -1,5 +1,6 @@
 import Backup
 import Basics
+import Catalogue
 import Documents
 import HTTP
 import History

@@ -1,11 +1,21 @@
+import BackupPlanner
 import Basics
+import Catalogue
 package import ClusterSettings
 import Host
 package import Settings
 
 extension BackupSettings {
-    /// For the backups that hold volumes.
-    var volumeMode: VolumeMode { isConsistent == true ? .consistent : .live }
+    /// What they ask of a destination.
+    func policy(_ kind: BackupPolicy.Kind) -> BackupPolicy {
+        let mode: VolumeMode = isConsistent == false ? .live : .consistent
+        var policy = BackupPolicy(
+            kind, everySeconds: everySeconds,
+            mode: hasVolumes || kind == .repository ? mode : .omitted)
+        policy.keep = keep ?? policy.keep
+        policy.reachSeconds = repositoryKeepSeconds ?? policy.reachSeconds
+        return policy
+    }
 
     /// Nil without a repository.
     func restic(workFolder: String? = nil) -> Restic? {

@@ -1,5 +1,6 @@
 import Backup
 import Basics
+import Catalogue
 import Disks
 import Host
 import Keyspace
@@ -12,6 +13,8 @@ struct RepositoryManifest: Codable, Sendable {
         let bytes: UInt64
         /// Nil for the cluster's part.
         var place: VolumePlace?
+        /// The name of the tree in its archive, if that is not the volume's.
+        var top: String?
     }
 
     /// A backup file without volumes.
@@ -20,6 +23,15 @@ struct RepositoryManifest: Codable, Sendable {
     let contents: BackupContents
 
     var parts: [Part] { [cluster] + volumes }
+
+    /// By subject, the name of the tree in its archive.
+    var tops: [String: String] {
+        contents.records.reduce(into: [:]) { tops, record in
+            tops[record.subject] = volumes.first { $0.place == record.place }.flatMap {
+                $0.top ?? $0.place?.name
+            }
+        }
+    }
 }
 
 /// One backup in a repository. Only the parts that are asked for are fetched. All calls block.
@@ -29,15 +41,29 @@ struct RepositoryBackup: Sendable {
     let manifest: RepositoryManifest
 
     var shown: String { listing.source(of: item) }
-    /// False if somebody has removed one of its snapshots.
-    var isWhole: Bool { manifest.parts.allSatisfy { listing.snapshot(of: $0) != nil } }
+    /// Set if somebody has removed one of its snapshots.
+    var loss: Damage? { damage("one of its snapshots has been removed") { _ in false } }
 
-    var entry: BackupCatalog.Entry {
-        BackupCatalog.Entry(
-            server: item.name.server, kind: isWhole ? "repository" : BackupCatalog.unreadable,
-            created: item.name.time.rfc3339, revision: item.name.revision,
-            bytes: manifest.parts.reduce(0) { $0.saturatingAdd($1.bytes) }, location: shown,
-            claims: manifest.contents.summary, line: item.name.rank.line)
+    /// With the sizes, which release 0.5 did not list.
+    var contents: BackupContents {
+        manifest.contents.sized { place in manifest.volumes.first { $0.place == place }?.bytes }
+    }
+
+    /// What is lost with the snapshots that are bad or gone; nil if there are none.
+    func damage(_ reason: String, isBad: (RepositoryListing.Snapshot) -> Bool) -> Damage? {
+        let lost = manifest.parts.filter { listing.snapshot(of: $0).map(isBad) ?? true }
+        if isBad(item.manifest) || lost.contains(where: { $0.place == nil }) {
+            return Damage(reason)
+        }
+        return lost.isEmpty ? nil : Damage(reason, places: Set(lost.compactMap(\.place)))
+    }
+
+    /// The record of a read that has run into damage; `place` is nil if it is not known where.
+    func reading(_ error: RepositoryError, at place: VolumePlace?) -> Reading {
+        var reading = Reading(.backup(item.id), time: WallTime.now().seconds)
+        reading.fault = "\(error)"
+        reading.damaged[item.id] = Damage("\(error)", places: place.map { [$0] })
+        return reading
     }
 
     /// Writes the backup file with the store and the keys.

@@ -15,7 +15,7 @@ package struct RepositoryError: Error, CustomStringConvertible {
             [
                 "ciphertext verification failed", "invalid data", "contains errors", "is damaged",
                 "not found in", "unexpected eof", "too short", "hash does not match", "decrypting",
-                "nonce is invalid", "unmarshal",
+                "nonce is invalid", "unmarshal", "blob not found", "loadindex returned",
             ]
         ),
         (
@@ -29,6 +29,8 @@ package struct RepositoryError: Error, CustomStringConvertible {
 
     package let cause: Cause
     package let description: String
+    /// All that restic has printed.
+    private(set) var errorText: String = ""
 
     init(_ location: String, _ cause: Cause, _ detail: String) {
         self.cause = cause
@@ -54,6 +56,7 @@ package struct RepositoryError: Error, CustomStringConvertible {
             guard let line else { continue }
             let lacksData = cause == .absent && !errorText.contains("unable to open config file")
             self.init(location, lacksData ? .damaged : cause, Self.detail(line))
+            self.errorText = errorText
             return
         }
         let line = lines.last { $0.contains("Fatal: ") } ?? lines.first

@@ -1,4 +1,5 @@
 import Basics
+import Catalogue
 import Host
 import Settings
 
@@ -7,6 +8,7 @@ import Settings
 struct RepositoryListing: Sendable {
     struct Snapshot: Decodable, Sendable {
         let id: String
+        let tree: String?
         let paths: [String]?
         let tags: [String]?
 
@@ -29,9 +31,9 @@ struct RepositoryListing: Sendable {
 
     let restic: Restic
     /// Only Martlet's.
-    let snapshots: [Snapshot]
+    private(set) var snapshots: [Snapshot]
     /// Oldest first.
-    let items: [Item]
+    private(set) var items: [Item]
     /// Set if the repository may hold backups that are not listed.
     let gap: RepositoryError?
     private let parts: [String: Snapshot]
@@ -60,6 +62,37 @@ struct RepositoryListing: Sendable {
                 RepositoryError(
                     restic.location, .other, "format \($0) is newer than this martlet understands")
             }
+    }
+
+    /// The listing after these snapshots were forgotten.
+    func without(_ ids: Set<String>) -> RepositoryListing {
+        var rest = self
+        rest.snapshots.removeAll { ids.contains($0.id) }
+        rest.items.removeAll { ids.contains($0.manifest.id) }
+        return rest
+    }
+
+    /// The backup for the catalogue and for lists. One whose manifest is damaged is unreadable.
+    func describe(_ item: Item, open: () throws -> RepositoryBackup) throws -> (
+        item: CatalogueItem, entry: BackupListing.Entry
+    ) {
+        var known = CatalogueItem(
+            id: item.id, location: source(of: item), name: item.name, contents: nil)
+        var bytes: UInt64?
+        do {
+            let backup = try open()
+            (known.contents, known.damage) = (backup.contents, backup.loss)
+            bytes = backup.manifest.parts.reduce(UInt64(0)) { $0.saturatingAdd($1.bytes) }
+        } catch let error as RepositoryError where error.cause == .damaged {
+            known.damage = Damage("\(error)")
+        }
+        let entry = BackupListing.Entry(
+            server: item.name.server,
+            kind: known.damage == nil ? "repository" : BackupListing.unreadable,
+            created: item.name.time.rfc3339, revision: item.name.revision, bytes: bytes,
+            location: known.location,
+            claims: known.contents?.summary, line: item.name.rank.line)
+        return (known, entry)
     }
 
     /// How commands name the backup.

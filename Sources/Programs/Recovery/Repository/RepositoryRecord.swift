@@ -1,29 +1,50 @@
+package import BackupPlanner
 package import Basics
+package import Catalogue
 import Host
 import Joining
 import Settings
 package import Store
 
-/// What the store says of the cluster's repository. Reports and the schedule read it; no restore
-/// and no deletion depends on it.
+/// What the store says of the cluster's repository. Reports read it, and planners ask it whether
+/// to take a turn. What they then do depends on the repository's own listing.
 package struct RepositoryRecord: Codable, Sendable {
-    /// No server can have this name.
-    static let key: Bytes = HostRegistry.backupsKey("(repository)")
-    static let defaultEverySeconds: UInt64 = 3_600
+    /// It has a key of its own, because a server of release 0.5 would drop it from the record.
+    private struct Catalogued: Codable {
+        var format: Int64 = 1
+        let location: String
+        /// Of the record's newest backup at that time; nil if the catalogue was behind already.
+        let created: String?
+        let catalogue: Catalogue
+    }
+
+    private enum CodingKeys: CodingKey {
+        case format, location, newest, durationSeconds, entries, failures, upkeepFailure, checked
+    }
+
+    /// No server can have these names.
+    private static let key: Bytes = HostRegistry.backupsKey("(repository)")
+    private static let catalogueKey: Bytes = HostRegistry.backupsKey("(catalogue)")
 
     private var format: Int64 = 1
     let location: String
     /// The backup that was written last, and how long that took.
-    package var newest: BackupCatalog.Entry?
+    package var newest: BackupListing.Entry?
     var durationSeconds: UInt64 = 0
     /// Oldest first.
-    var entries: [BackupCatalog.Entry] = []
+    var entries: [BackupListing.Entry] = []
     /// By server, why it has failed since the last backup.
     package var failures: [String: String] = [:]
     /// Why the repository could not be checked or thinned.
     var upkeepFailure: String?
     /// When it last passed its check, in seconds since 1970.
     var checked: Int64?
+    /// Abridged.
+    package var catalogue: Catalogue = Catalogue()
+    private var catalogued: String? = nil
+
+    /// False while the catalogue lacks a backup that a server of release 0.5 has written.
+    var isCatalogued: Bool { catalogued == newest?.created }
 
     package init(location: String) { self.location = location }
 
@@ -31,63 +52,95 @@ package struct RepositoryRecord: Codable, Sendable {
     package static func read(_ location: String, in store: any Store) async throws
         -> RepositoryRecord
     {
-        let found = try await store.record(key).flatMap { decode($0.value) }
-        return found.flatMap { $0.location == location ? $0 : nil }
-            ?? RepositoryRecord(location: location)
+        // One range, so that both keys are of one revision.
+        let stored = try await store.records(under: HostRegistry.backupsKey("("))
+        guard var record = stored.first(where: { $0.key == key }).flatMap({ decode($0.value) }),
+            record.location == location
+        else { return RepositoryRecord(location: location) }
+        if let bytes = stored.first(where: { $0.key == catalogueKey })?.value,
+            let known: Catalogued = try? JoinCoding.decode(bytes), known.format == 1,
+            known.location == location
+        {
+            (record.catalogue, record.catalogued) = (known.catalogue, known.created)
+        }
+        return record
+    }
+
+    static func remove(from store: any Store) async throws {
+        guard try await store.record(key) != nil else { return }
+        try await store.apply([.delete(key: key), .delete(key: catalogueKey)])
+    }
+
+    /// By key, what the store holds of it.
+    func values() throws -> [Bytes: Bytes] {
+        let known = Catalogued(location: location, created: catalogued, catalogue: catalogue)
+        return [
+            Self.key: try JoinCoding.encode(self), Self.catalogueKey: try JoinCoding.encode(known),
+        ]
     }
 
     static func decode(_ bytes: Bytes) -> RepositoryRecord? {
         (try? JoinCoding.decode(bytes) as RepositoryRecord).flatMap { $0.format == 1 ? $0 : nil }
     }
 
-    /// A backup from the future, after a clock was set back, does not hold up the next.
-    package func isDue(line: String, everySeconds: UInt64, now: WallTime) -> Bool {
-        guard let rank = newest?.rank, rank.line == line, failures.isEmpty else { return true }
-        return now < rank.time || now.seconds - rank.time.seconds >= everySeconds
-    }
-
     func wasChecked(withinDays days: Int64, now: WallTime) -> Bool {
         checked.map { (now.seconds - days * 86_400...now.seconds).contains($0) } ?? false
     }
 
-    /// Healthy means that the newest backup is current and complete, and that nothing fails.
-    package func health(everySeconds: UInt64?, now: WallTime) -> (isHealthy: Bool, lines: [String])
+    /// The planner's verdict, and what the servers have failed at.
+    package func health(_ policy: BackupPolicy, claims: Set<String>?, now: WallTime)
+        -> BackupAdministration.Health
     {
-        let every = everySeconds ?? Self.defaultEverySeconds
-        guard every > 0 else {
-            return (true, ["backup-every is 0, so \(location) gets no backups"])
+        var catalogue = catalogue
+        if !isCatalogued, let newest {
+            let name = BackupName(time: newest.rank.time, series: "", revision: newest.revision)
+            catalogue.items.append(
+                CatalogueItem(id: "", location: location, name: name, contents: nil))
         }
-        var problems = failures.map { "\($0.key): \($0.value)" }.sorted()
-        if let upkeepFailure { problems.append("old backups stay: \(upkeepFailure)") }
-        guard let newest, let claims = newest.claims else {
-            return (false, ["\(location) has no backup yet"] + problems)
+        var health = BackupHealth(policy, catalogue, claims: isCatalogued ? claims : nil)
+        guard policy.everySeconds > 0 else {
+            return (
+                health.isHealthy,
+                ["backup-every is 0, so \(location) gets no backups"] + health.problems
+            )
         }
-        let age = UInt64(clamping: now.seconds - newest.rank.time.seconds)
-        if age / 2 > every.saturatingAdd(durationSeconds).saturatingAdd(30) {
-            problems.append("the next backup is overdue")
+        health.problems += failures.map { "\($0.key): \($0.value)" }.sorted()
+        if let upkeepFailure { health.problems.append("old backups stay: \(upkeepFailure)") }
+        guard let newest, let summary = newest.claims, health.newest != nil else {
+            return (false, ["\(location) has no backup yet"] + health.problems)
         }
-        let summary =
-            "\(newest.server) wrote \(location) at \(newest.created), claims: \(claims.text)"
-        return (problems.isEmpty && claims.shortfalls == 0, [summary] + claims.examples + problems)
+        if !isCatalogued, !summary.isComplete {
+            health.problems += summary.examples + ["the backup is incomplete"]
+        }
+        health.requireCurrent(policy, durationSeconds: durationSeconds, now: now)
+        if let time = catalogue.findings.readBack(of: "", made: .min) {
+            health.notes.append(
+                "all data from before \(WallTime(seconds: time).rfc3339) has been read back since")
+        }
+        let first =
+            "\(newest.server) wrote \(location) at \(newest.created), claims: \(summary.text)"
+        return (health.isHealthy, [first] + health.problems + health.notes)
     }
 
-    /// Lists these backups, oldest first, and marks the last good copy of each volume.
-    mutating func list(_ backups: [RepositoryBackup]) {
-        var sought = Set(backups.last?.manifest.contents.records.compactMap(\.place) ?? [])
-        var subjects = Set(backups.last?.manifest.contents.records.map(\.subject) ?? [])
-        let listed = backups.reversed().enumerated().compactMap { index, backup in
-            let contents = backup.manifest.contents
-            // A claim had another volume before it was moved.
-            let records = contents.records.filter { subjects.contains($0.subject) }
-            sought.formUnion(records.compactMap(\.place))
-            let good = sought.intersection(backup.isWhole ? contents.held : [])
-                .subtracting(contents.shortfalls.compactMap(\.place))
-            sought.subtract(good)
-            subjects.subtract(records.filter { $0.place.map(good.contains) == true }.map(\.subject))
-            var entry = backup.entry
-            entry.lastGoodCopies = good
-            return index < BackupCatalog.entriesMax || !good.isEmpty ? entry : nil
+    /// Takes the results of commands.
+    mutating func take(_ pending: [BackupJournal.Pending]) {
+        for found in pending where found.location == location {
+            catalogue.findings.record(found.reading)
+            // They are marked again when the repository is next listed.
+            for row in entries.indices where found.reading.fault != nil {
+                entries[row].lastGoodCopies = []
+                entries[row].damage =
+                    catalogue.findings.damaged[String(entries[row].location.suffix(8))]
+            }
         }
-        entries = listed.reversed()
+    }
+
+    /// Lists the backups of a whole catalogue.
+    mutating func list(_ all: [BackupListing.Entry], of whole: Catalogue) {
+        (catalogue, catalogued) = (whole.abridged, newest?.created)
+        entries = BackupListing.marking(all, by: whole).enumerated().filter {
+            all.count - $0.offset <= BackupListing.entriesMax
+                || $0.element.lastGoodCopies?.isEmpty == false
+        }.map(\.element)
     }
 }

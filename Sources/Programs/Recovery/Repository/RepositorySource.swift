@@ -1,4 +1,5 @@
 import Basics
+import Catalogue
 import ClusterSettings
 import Host
 package import Settings
@@ -8,6 +9,7 @@ package import Settings
 package struct RepositorySource: Sendable {
     private let restic: Restic
     private let id: String?
+    private let ownDirectory: DataDirectory?
 
     /// Nil if the source is something else.
     package init?(_ request: RestoreRequest) throws {
@@ -34,7 +36,7 @@ package struct RepositorySource: Sendable {
         guard let password = given ?? (isOwn ? own?.password : nil) else {
             throw CommandError("\(text) is a repository; pass --backup-password-file FILE")
         }
-        restic = Restic(location, password: password)
+        (restic, ownDirectory) = (Restic(location, password: password), request.ownDirectory)
         id = mark.map { String(request.source[$0...].dropFirst()) }
     }
 
@@ -44,40 +46,75 @@ package struct RepositorySource: Sendable {
 
     /// Fetches the store of the newest backup, or of the first one after `time`. Whichever server
     /// wrote it did so for the cluster.
-    func choose(time: WallTime?, scratch: String) throws -> RestoreSource.Chosen {
+    func choose(time: WallTime?, scratch: String, narrow: RestoreSource.Narrowing) throws
+        -> RestoreSource.Chosen
+    {
         let listing = try RepositoryListing(restic)
         let candidates = try items(in: listing).map {
             BackupCandidate(
                 name: listing.source(of: $0), rank: $0.name.rank, server: $0.name.server,
                 volumeNodes: nil)
         }
-        let choice = try BackupChoice(among: candidates, for: nil, time: time) { _ in false }
+        let choice = try BackupChoice(
+            among: id == nil ? try narrow(candidates) : candidates, for: nil, time: time
+        ) { _ in false }
         guard let choice else { throw emptiness }
         var chosen = try RestoreSource.Chosen(try listing.open(choice.chosen), scratch: scratch)
         (chosen.others, chosen.notes) = (choice.others, choice.notes)
+        let lines = Dictionary(choice.others.map { ($0.rank.line, $0) }) { first, _ in first }
+        for (line, other) in lines where line != choice.chosen.rank.line && ownDirectory == nil {
+            guard let own = chosen.stored?.manifest.contents.cluster,
+                let theirs = try? listing.open(other).manifest.contents.cluster, theirs != own
+            else { continue }
+            chosen.notes.append(
+                "the repository also holds backups of another cluster; to take that one, name"
+                    + " \(other.name),"
+                    + " which \(other.server) wrote at \(other.time.rfc3339)")
+        }
         return chosen
     }
 
     /// Its backups, as the repository itself has them.
-    package func entries() throws -> [BackupCatalog.Entry] {
+    package func entries() throws -> [BackupListing.Entry] {
         let listing = try RepositoryListing(restic)
-        return try items(in: listing).map { try listing.open($0).entry }
+        return try items(in: listing).map { item in
+            try listing.describe(item) { try listing.open(item) }.entry
+        }
     }
 
     /// Checks every byte of the repository, or of the named backup. Returns the lines of a report,
-    /// and whether the newest backup is one of the store with this id.
+    /// and whether the newest backup is one of the store with this id. The result is recorded if
+    /// the repository is that of the cluster on this host.
     package func verify(clusterID: UInt64?) throws -> (lines: [String], isOfCluster: Bool) {
         let listing = try RepositoryListing(restic)
-        let backups = try items(in: listing).map { try listing.open($0) }
-        guard let newest = backups.last else { throw emptiness }
-        try (backups.first { !$0.isWhole } ?? newest).verify()
+        let administration = ownDirectory.map { BackupAdministration($0) }
         var lines: [String] = []
         if id == nil {
             var progress = ProgressBar()
             defer { progress.finish() }
             progress.say("restic reads the whole repository")
-            try restic.run(["check", "--read-data"])
-            lines.append("\(restic.location) is intact, with \(counted(backups.count, "backup"))")
+            let reading = try RepositoryCheck(listing: listing) { try listing.open($0) }.read(
+                .everything)
+            administration?.note(reading, of: restic.location)
+            if let fault = reading.fault {
+                let hit = listing.items.filter { reading.damaged[$0.id] != nil }.map { "#" + $0.id }
+                throw CommandError(
+                    fault + (hit.isEmpty ? "" : "; it affects \(hit.joined(separator: ", "))"))
+            }
+            lines.append(
+                "\(restic.location) is intact, with \(counted(listing.items.count, "backup"))")
+        }
+        let backups = try items(in: listing).map { try listing.open($0) }
+        guard let newest = backups.last else { throw emptiness }
+        let sample = backups.first { $0.loss != nil } ?? newest
+        do { try sample.verify() } catch let error as RepositoryError where error.cause == .damaged
+        {
+            administration?.note(sample.reading(error, at: nil), of: restic.location)
+            throw error
+        }
+        if id != nil {
+            administration?.note(
+                Reading(.backup(sample.item.id), time: WallTime.now().seconds), of: restic.location)
         }
         let (name, contents) = (newest.item.name, newest.manifest.contents)
         let verdict = contents.isComplete ? "in order" : "intact but incomplete"

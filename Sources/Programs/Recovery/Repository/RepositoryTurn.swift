@@ -14,6 +14,8 @@ package struct RepositoryTurn: Sendable {
     private let server: String
     private let lease: Int64
     private let revision: Int64
+    /// By key, what this turn has published.
+    private let written: Locked<[Bytes: Bytes]> = Locked([:])
 
     /// Nil while nobody writes.
     package static func activity(in store: any Store) async throws -> String? {
@@ -47,21 +49,26 @@ package struct RepositoryTurn: Sendable {
 
     /// Throws unless it is still this server's turn.
     func announce(_ activity: String) async throws {
-        try await commit(
-            .put(key: Self.key, value: Bytes("\(server) is \(activity)".utf8), lease: lease))
+        try await commit([
+            .put(key: Self.key, value: Bytes("\(server) is \(activity)".utf8), lease: lease)
+        ])
     }
 
     /// Throws unless it is still this server's turn.
     func publish(_ record: RepositoryRecord) async throws {
+        let (values, old) = (try record.values(), written.withLock { $0 })
         try await commit(
-            .put(key: RepositoryRecord.key, value: try JoinCoding.encode(record), lease: 0))
+            values.filter { old[$0.key] != $0.value }.map {
+                .put(key: $0.key, value: $0.value, lease: 0)
+            })
+        written.withLock { $0 = values }
     }
 
     func end() async { _ = try? await store.leaseRevoke(id: lease) }
 
-    private func commit(_ mutation: CommitRequest.Mutation) async throws {
+    private func commit(_ mutations: [CommitRequest.Mutation]) async throws {
         let request = CommitRequest(
-            guards: [.createRevision(key: Self.key, equals: revision)], mutations: [mutation])
+            guards: [.createRevision(key: Self.key, equals: revision)], mutations: mutations)
         guard case .committed = try await store.commit(request) else {
             throw CommandError("\(server) has lost its turn to write the repository")
         }

@@ -1,5 +1,6 @@
 import Backup
 import Basics
+import Catalogue
 import Disks
 import Host
 import Settings
@@ -43,21 +44,36 @@ struct RepositoryWriter: Sendable {
     }
 
     /// Stores the parts of a backup. They count for nothing until `finish`.
+    ///
+    /// - Parameter tops: by subject, the name that its tree keeps. It is in the header of every
+    ///   file, so the new name of a restored or moved volume would change every piece of the
+    ///   archive.
     func store(
-        _ name: BackupName, cluster: String, _ volumes: VolumeCollector, of claims: ClaimInventory
+        _ name: BackupName, cluster: String, _ volumes: VolumeCollector, of claims: ClaimInventory,
+        tops: [String: String]
     )
         throws -> RepositoryManifest
     {
         let first = try store(try BackupMaker.pieces(of: cluster), as: "cluster.backup", in: name)
         var parts: [RepositoryManifest.Part] = []
+        report("waiting for the nodes to copy their volumes")
         while case (.volume(let node, let volume), let source)? = volumes.nextVolume() {
             let place = VolumePlace(node: node, name: volume)
             let file = (claims.claim(at: place)?.replacing("/", with: "_") ?? volume) + ".tar"
+            let top = claims.claim(at: place).flatMap { tops["claim \($0)"] }.flatMap {
+                $0 == volume ? nil : $0
+            }
+            var archive = source
+            if let top {
+                let reader = TarReader(source)
+                archive = TarWriter { try reader.next()?.renamed(top: top) }.next
+            }
             do {
-                var part = try store(source, as: file, in: name)
-                part.place = place
+                var part = try store(archive, as: file, in: name)
+                (part.place, part.top) = (place, top)
                 parts.append(part)
             } catch is BackupFile.Withdrawal {}
+            report("waiting for the nodes to copy their volumes")
         }
         return RepositoryManifest(
             cluster: first, volumes: parts, contents: volumes.contents(claims))
@@ -70,45 +86,31 @@ struct RepositoryWriter: Sendable {
             input: try JoinCoding.encode(manifest), patience: Restic.transferPatience)
     }
 
-    /// Forgets the backups that are not to be kept, and the parts of unfinished ones. It touches
-    /// no other line and no snapshot of other programs. Returns the backups that stay.
+    /// Forgets these backups, and the parts of unfinished ones. It touches no other line and no
+    /// snapshot of other programs. Returns what stays.
     ///
-    /// - Parameter backups: all of the line, oldest first.
-    func thin(
-        _ backups: [RepositoryBackup], of line: String, in listing: RepositoryListing,
-        by retention: RepositoryRetention
-    ) throws -> [RepositoryBackup] {
+    /// - Parameter manifests: by id, those that can be read.
+    func forget(
+        _ ids: [String], of line: String, in listing: RepositoryListing,
+        manifests: [String: RepositoryManifest]
+    ) throws -> RepositoryListing {
         if let gap = listing.gap { throw gap }
-        let whole = backups.filter(\.isWhole)
-        let lists = Dictionary(whole.map { ($0.item.name.text, $0.manifest.contents) }) { $1 }
-        let regular = retention.kept(of: backups.map(\.item.name)) {
-            lists[$0.text]?.isComplete == true
+        let needed = listing.items.filter { !ids.contains($0.id) }.flatMap {
+            item -> [RepositoryListing.Snapshot] in
+            guard let manifest = manifests[item.id] else {
+                return listing.snapshots.filter { $0["backup"] == item.name.text }
+            }
+            return [item.manifest] + manifest.parts.compactMap(listing.snapshot(of:))
         }
-        var names = Set(regular.map(\.text))
-        if let newest = whole.last {
-            names.insert(newest.item.name.text)
-            names.formUnion(
-                BackupRetention.lastCopies(
-                    lackingIn: newest.manifest.contents,
-                    among: whole.dropLast().reversed().map(\.item.name.text)
-                ) { lists[$0].map { .listed($0) } ?? .nodes([]) })
-        }
-        let kept = backups.filter { names.contains($0.item.name.text) }
-        let parts = kept.flatMap(\.manifest.parts).compactMap(listing.snapshot(of:))
-        let needed = Set((parts + kept.map(\.item.manifest)).map(\.id))
-        var doomed = listing.snapshots.filter { $0["line"] == line && !needed.contains($0.id) }[...]
-        while !doomed.isEmpty {
+        let doomed = Set(listing.snapshots.filter { $0["line"] == line }.map(\.id)).subtracting(
+            needed.map(\.id))
+        var rest = doomed.sorted()[...]
+        while !rest.isEmpty {
             report("forgetting old backups")
-            try restic.run(["forget"] + doomed.prefix(1_000).map(\.id))
-            doomed = doomed.dropFirst(1_000)
+            try restic.run(["forget"] + rest.prefix(1_000))
+            rest = rest.dropFirst(1_000)
         }
-        return kept
-    }
-
-    /// Throws unless all data that the snapshots need is there. It does not read that data.
-    func check() throws {
-        report("checking the repository")
-        try restic.run(["check"])
+        return listing.without(doomed)
     }
 
     /// Frees the data that no snapshot needs.
@@ -127,10 +129,10 @@ struct RepositoryWriter: Sendable {
             if bytes >= granted {
                 try requireRoom()
                 granted = bytes + Self.stepBytes
-                report("saving \(file), \(byteText(bytes)) so far")
             }
             let piece = try source()
             bytes += UInt64(piece?.count ?? 0)
+            report("saving \(file), \(byteText(bytes)) \(piece == nil ? "in all" : "so far")")
             return piece
         }
         return RepositoryManifest.Part(tag: tag, bytes: bytes)

@@ -33,10 +33,13 @@ final class Restic: Sendable {
 
     /// Returns the output and the warnings of a command that has succeeded.
     @discardableResult
-    func run(_ arguments: [String], input: Bytes = [], patience: Duration = deadline) throws
+    func run(
+        _ arguments: [String], input: Bytes = [], in folder: String? = nil,
+        patience: Duration = deadline
+    ) throws
         -> HostProgram.Result
     {
-        try running(arguments, .fromProgram(input: input), patience) { pipe in
+        try running(arguments, .fromProgram(input: input), patience, in: folder) { pipe in
             var output: Bytes = []
             while let piece = try pipe.read() { output += piece }
             var result = try finish(pipe)
@@ -76,6 +79,7 @@ final class Restic: Sendable {
 
     private func running<Value>(
         _ arguments: [String], _ direction: ProgramPipe.Direction, _ patience: Duration,
+        in folder: String? = nil,
         _ body: (ProgramPipe) throws -> Value
     ) throws -> Value {
         guard !state.withLock({ $0.isCancelled }) else { throw CancellationError() }
@@ -87,6 +91,7 @@ final class Restic: Sendable {
         else { throw Files.failure("cannot run", "restic") }
         let process = Files.resolved("/proc/self") ?? "/proc/\(getpid())"
         var words = ["--unset=RESTIC_PASSWORD_COMMAND", "--unset=RESTIC_REPOSITORY_FILE"]
+        if let folder { words.append("--chdir=\(folder)") }
         if let workFolder { words.append("TMPDIR=\(workFolder)/scratch") }
         words += [
             try HostProgram.require("restic"), "--repo=\(location)", "--quiet",

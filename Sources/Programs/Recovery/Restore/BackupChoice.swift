@@ -1,4 +1,5 @@
 package import Basics
+import Catalogue
 import Host
 
 /// A backup in a folder or on a remote, as its header or, if it is encrypted, its name tells.

@@ -57,11 +57,8 @@ package struct ClusterFork {
         case .snapshots(let found): restore = found
         case .backup(let chosen):
             let saved: String = scratch + "/backup.snapshot"
-            let unpacker = BackupUnpacker(staging: staging, server: "", scratch: scratch)
-            var unpacked = BackupUnpacker.Unpacked()
-            try unpacker.run(try BackupReader(chosen.path), snapshot: saved, into: &unpacked) { _ in
-                false
-            }
+            try BackupUnpacker(staging: staging, scratch: scratch).run(
+                try BackupReader(chosen.path), snapshot: saved)
             restore = Restore(source: saved, archives: [], goal: .snapshot)
         }
         restore.bumpRevision = 1

@@ -1,5 +1,6 @@
 package import Backup
 import Basics
+import Catalogue
 import Glibc
 import Host
 import Joining

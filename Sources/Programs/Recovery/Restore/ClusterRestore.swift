@@ -1,5 +1,6 @@
 import Backup
 import Basics
+import Catalogue
 import Host
 package import Joining
 import Keyspace
@@ -19,7 +20,7 @@ package struct ClusterRestore {
     /// What does not make a directory too full for a backup.
     private static let tolerated: Set<String> = [
         "lock", "lost+found", "backups", "snapshots", "up.log", "named.json", "namespaces",
-        BackupIndex.folderName,
+        BackupIndex.folderName, BackupJournal.fileName,
     ]
 
     private let directory: DataDirectory
@@ -128,7 +129,6 @@ package struct ClusterRestore {
         try Files.makeDirectories(staging.path)
         try Files.syncFolder(of: scratch)
         var restore: Restore
-        var backup: String?
         var origin: String = request.source
         let source = RestoreSource(request, scratch: scratch)
         var volumes = VolumeRestore(staging: staging, scratch: scratch)
@@ -140,12 +140,12 @@ package struct ClusterRestore {
             }
             restore = found
         case .backup(let chosen):
-            (backup, origin, others) = (chosen.path, chosen.shown, chosen.others)
-            volumes.stored = chosen.stored
+            (origin, others) = (chosen.shown, chosen.others)
+            (volumes.stored, volumes.gathers) = (chosen.stored, request.isCopy && host.isJoined)
             try requireEmpty(present, request)
             try folders.link(from: staging)
             lines += chosen.notes.map { "note: \($0)" }
-            restore = try unpack(chosen.path, request, &volumes, isJoined: host.isJoined)
+            restore = try unpack(chosen, request, &volumes, isJoined: host.isJoined)
         }
         // A server's files for a snapshot are in place already.
         let inherited = InheritedSettings(
@@ -163,22 +163,21 @@ package struct ClusterRestore {
         snapshot = prepared.path
         var stored = try StoredCluster(keyspace: scratch + "/keyspace")
         try host.checkMayBecome(volumes.server, nodes: stored.nodeNames)
+        // A copy changes the nodes of the volumes, by which the backups know them.
+        let claims = stored.claims
         stored = try settleIdentity(prepared, stored, inherited, isCopy: request.isCopy)
-        if let backup, !request.skipsVolumes {
+        if !request.skipsVolumes {
             let files: [String] =
                 try [snapshot]
                 + Files.entries(scratch + "/keyspace").map { "\(scratch)/keyspace/\($0)" }
-            try volumes.unpackWaiting(
-                from: backup, storeBytes: files.reduce(0) { $0 + Files.usedBytes($1) })
-            volumes.complete(stored.claims, from: others) { try source.open($0).path }
-            let created = try BackupReader(backup).header.createdMilliseconds
-            let made = WallTime(seconds: Int64(clamping: created / 1_000))
-            volumes.recordOrigins(main: VolumeOrigins.describe(origin, made: made))
+            try volumes.fill(
+                claims, others: others, of: request,
+                storeBytes: files.reduce(0) { $0 + Files.usedBytes($1) })
         }
 
         try install(staging, beside: present)
         let own: String? = try HostSettings.read(directory)?.identity.name
-        let notes: [String] = volumes.notes(on: stored.claims) { [directory] place in
+        let notes: [String] = volumes.notes(on: claims) { [directory] place in
             (own ?? place.node) == place.node
                 && Files.exists("\(directory.storagePath(place.node))/\(place.name)")
         }
@@ -234,10 +233,10 @@ package struct ClusterRestore {
     }
 
     private mutating func unpack(
-        _ path: String, _ request: RestoreRequest, _ volumes: inout VolumeRestore, isJoined: Bool
+        _ chosen: RestoreSource.Chosen, _ request: RestoreRequest, _ volumes: inout VolumeRestore,
+        isJoined: Bool
     ) throws -> Restore {
-        let reader = try BackupReader(path)
-        let header: BackupFile.Header = reader.header
+        let header: BackupFile.Header = try BackupReader(chosen.path).header
         guard header.server.isEmpty != isJoined else {
             throw CommandError(
                 isJoined
@@ -245,8 +244,8 @@ package struct ClusterRestore {
                     : "this is a backup of the server \(header.server); restore it with"
                         + " `martlet server --cluster-init --restore`")
         }
-        let saved: String = scratch + "/backup.snapshot"
-        try volumes.unpack(reader, snapshot: saved, skipsVolumes: request.skipsVolumes)
+        try volumes.open(chosen.path, shown: chosen.shown)
+        let saved: String = volumes.snapshot
         let staging: DataDirectory = volumes.staging
         let layout: ClusterLayout = try staging.readLayout()
         Files.remove(staging.layoutPath)

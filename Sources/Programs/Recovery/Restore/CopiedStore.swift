@@ -1,5 +1,6 @@
 import AddressRecords
 package import Basics
+import Catalogue
 import ClusterSettings
 import Documents
 package import Encryption
@@ -7,6 +8,7 @@ import Host
 import Joining
 import Kinds
 import Objects
+import Rewinding
 package import Settings
 package import Store
 import Views
@@ -21,6 +23,8 @@ package struct CopiedStore {
         ].map { .prefix(Bytes("/martlet/\($0)/".utf8)) }
         + AddressLease.Scope.allCases.map(\.range)
     private static let gateways = Bytes("/registry/gateway.networking.k8s.io/gateways/".utf8)
+
+    private static let nodeKey: String = "volume.kubernetes.io/selected-node"
 
     private let directory: DataDirectory
     private let host: HostIdentity?
@@ -41,7 +45,7 @@ package struct CopiedStore {
         if !otherNodes.isEmpty {
             notes.append(
                 "left out the original's other nodes and their pods (\(Self.some(otherNodes)));"
-                    + " a spare host that joins under such a name gets that node's volumes")
+                    + " their volumes are on this host")
         }
         if !sharedVolumes.isEmpty {
             notes.append(
@@ -95,6 +99,8 @@ package struct CopiedStore {
         // The copy's driver would detach the original's disk.
         case .volumeAttachment: return nil
         case .persistentVolume: return copy(volume: object)
+        case .persistentVolumeClaim where isOther(object.annotation(Self.nodeKey) ?? ""):
+            json.set(host.map { .string($0.name) }, at: "metadata", "annotations", Self.nodeKey)
         case .service:
             json = ServiceAddress.recording([], in: object, now: WallTime(seconds: 0))
             json.set([:], at: "status", "loadBalancer")
@@ -116,6 +122,11 @@ package struct CopiedStore {
             sharedVolumes.append(object.name)
             volume.spec.persistentVolumeReclaimPolicy = "Retain"
             return volume.json
+        }
+        if let host, isOther(local.node) {
+            volume.metadata.annotations[Self.nodeKey] = host.name
+            volume.spec.nodeAffinity.json = NewVolume.affinity(
+                to: Object(kind: .node, json: ["metadata": ["name": .string(host.name)]]))
         }
         // A node that lacks a volume falls back on this path.
         let folder: String = host == nil ? local.node : "node"

@@ -1,6 +1,7 @@
 import AddressRecords
 import Backup
 import Basics
+import Catalogue
 import ClusterSettings
 import Host
 import Joining

@@ -1,5 +1,6 @@
 import Backup
 import Basics
+import Catalogue
 import Disks
 import Host
 import Joining
@@ -25,6 +26,10 @@ struct RestoreSource {
         var stored: RepositoryBackup?
     }
 
+    /// Leaves out the backups of a folder, remote or repository that are not to be chosen.
+    typealias Narrowing = ([BackupCandidate]) throws -> [BackupCandidate]
+
+    var narrow: Narrowing = { $0 }
     private let request: RestoreRequest
     private let scratch: String
     private let remote: BackupRemote?
@@ -36,7 +41,8 @@ struct RestoreSource {
 
     func resolve(for host: RestoringHost?) throws -> Found {
         if let repository = try RepositorySource(request) {
-            return .backup(try repository.choose(time: request.time, scratch: scratch))
+            return .backup(
+                try repository.choose(time: request.time, scratch: scratch, narrow: narrow))
         }
         let path: String = request.source
         if let remote {
@@ -68,6 +74,27 @@ struct RestoreSource {
         return .snapshots(
             Restore(
                 source: path, archives: [Files.folder(of: path)], goal: .time(time.milliseconds)))
+    }
+
+    /// How commands name a backup of the folder or remote.
+    func location(of candidate: BackupCandidate) -> String {
+        remote?.appending(candidate.name).description ?? "\(request.source)/\(candidate.name)"
+    }
+
+    /// Opens one of the `others` of a chosen backup, in a folder of its own.
+    func open(_ candidate: BackupCandidate, in listing: RepositoryListing?) throws -> any OpenBackup
+    {
+        let folder = "\(scratch)/other-\(UInt64.random(in: 0 ... .max))"
+        if let listing { return OpenRepositoryBackup(try listing.open(candidate), scratch: folder) }
+        try Files.makeDirectories(folder)
+        do {
+            return try OpenBackupFile(
+                try RestoreSource(request, scratch: folder).open(candidate), source: request.source,
+                scratch: folder)
+        } catch {
+            Files.remove(folder)
+            throw error
+        }
     }
 
     /// Makes a backup of the folder readable.
@@ -104,6 +131,7 @@ struct RestoreSource {
         func choose(_ known: [BackupCandidate]) throws -> BackupChoice? {
             try BackupChoice(among: known, for: host, time: request.time, isHere: wasMadeHere)
         }
+        let candidates = try narrow(candidates)
         guard let first: BackupChoice = try choose(candidates) else { return nil }
         let known: [BackupCandidate] = try readingRevisions(candidates, rivalling: first.chosen)
         guard let choice = known == candidates ? first : try choose(known) else { return nil }

@@ -11,6 +11,7 @@ import Objects
 package import PortRoutes
 package import Settings
 import Supervisor
+import Volumes
 
 /// Returns the volumes in a backup to the hosts that have lost theirs.
 ///
@@ -168,11 +169,34 @@ package enum RestoredVolumes {
         guard problems.isEmpty else { throw CommandError(problems.joined(separator: "; ")) }
     }
 
-    /// A volume in the trash is newer than the backup's, and comes back by itself.
+    /// A directory in the trash does not count: it may hold the data that a restore had replaced.
     private static func isLost(_ name: String, in storage: String) throws -> Bool {
-        let trash: String = storage + "/.trash"
-        return try !([storage] + Files.entriesIfPresent(trash).map { "\(trash)/\($0)" }).contains {
-            try Files.isPresent("\($0)/\(name)")
+        try !Files.isPresent("\(storage)/\(name)")
+    }
+
+    /// In an agent: lets no directory out of the trash while a server has a copy of it for this
+    /// node.
+    package static func guardTrash(
+        tls: TLSClientOptions, servers: @escaping @Sendable () -> [GRPCChannel.Endpoint]
+    ) {
+        TrashVeto.process.ask { name throws(FileError) in
+            let answers = Locked<[Bool?]>([])
+            let endpoints = servers()
+            for server in endpoints {
+                Task {
+                    let listed = try? await call("GET", "", server, tls) ?? ""
+                    answers.withLock {
+                        $0.append(listed?.split(separator: "\n").contains(name[...]))
+                    }
+                }
+            }
+            // A server that is away must not hold up an undo for long.
+            try? waitUntil("", seconds: 3) { answers.withLock { $0.count == endpoints.count } }
+            let known = answers.withLock { $0.compactMap { $0 } }
+            guard !known.isEmpty else {
+                throw FileError(operation: "ask the servers about", path: name, code: ETIMEDOUT)
+            }
+            return known.contains(true)
         }
     }
 

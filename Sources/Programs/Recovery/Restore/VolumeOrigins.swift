@@ -1,5 +1,6 @@
 import Backup
 import Basics
+import Catalogue
 import Host
 import Settings
 
@@ -9,26 +10,45 @@ enum VolumeOrigins {
     static let fileName: String = "/.origins"
     private static let remark: String = "as restored from an earlier backup"
 
-    /// Names a backup by its last path component and its time.
-    static func describe(_ source: String, made: WallTime) -> String {
-        "\(source.split(separator: "/").last ?? "") of \(made.rfc3339)"
-    }
+    /// Follows a volume's name in the key that says why its copy is not good.
+    private static let flawSuffix: String = "/flaw"
 
-    /// The origin that the remark of a backup names for a copy that was waiting already then.
-    static func inherited(from text: String?) -> String? {
-        guard let text, let found = text.firstRange(of: remark + ", ") else { return nil }
-        return String(text[found.upperBound...])
-    }
-
-    static func write(_ origins: [String: String], in folder: String) throws {
+    /// Names each backup by its last path component and the copy's instant. A copy that was waiting
+    /// already when it was saved keeps the origin that it had.
+    static func write(_ copies: [(name: String, found: CopySearch.Found)], in folder: String) throws
+    {
+        var origins: [String: String] = [:]
+        for (name, one) in copies {
+            let said = one.copy.record.outcome.remark ?? ""
+            origins[name] =
+                said.firstRange(of: remark + ", ").map { String(said[$0.upperBound...]) }
+                ?? "\(one.backup.shown.split(separator: "/").last ?? "") of"
+                + " \(one.copy.instant.rfc3339)"
+            if one.copy.verdict != .good {
+                origins[name + flawSuffix] = "the copy that was restored was not good"
+            }
+        }
         try Files.replace(folder + fileName, with: try JoinCoding.encode(origins))
     }
 
-    /// Reads waiting volumes. One whose origin is unknown is still saved, with a shorter remark.
+    /// Reads waiting volumes, which keep their instant and their flaw. One whose origin is unknown
+    /// is still saved, with a shorter remark.
     static func events(_ names: [String], in folder: String) -> VolumeEvent.Source {
-        let origins: [String: String]? = try? JoinCoding.decode(Files.load(folder + fileName))
-        return VolumeEvent.live(names, in: folder) { name in
-            origins?[name].map { "\(remark), \($0)" } ?? remark
+        let origins: [String: String] =
+            (try? JoinCoding.decode(Files.load(folder + fileName))) ?? [:]
+        let events = VolumeEvent.live(names, in: folder) { name in
+            origins[name].map { "\(remark), \($0)" } ?? remark
+        }
+        var current = ""
+        return {
+            let event = try events()
+            if case .begin(let name)? = event { current = name }
+            guard case .end(var outcome)? = event else { return event }
+            outcome.instant =
+                origins[current]?.split(separator: " ").last.flatMap {
+                    WallTime(rfc3339: String($0))
+                }?.microseconds
+            return .end(outcome.adding(origins[current + flawSuffix].map { [$0] } ?? []))
         }
     }
 }

@@ -1,127 +1,211 @@
-package import Backup
+import Backup
 import Basics
+package import Catalogue
 import Host
 import Objects
 package import Settings
 
-/// Restores volumes from a backup, takes those that it lacks from others, and says what each claim
-/// got. Until `unpack` is called, the source is a snapshot.
+/// Gives a new data directory the volumes that a `CopySearch` finds, and says what each claim got.
+/// Until `open` is called, the source is a snapshot.
 package struct VolumeRestore {
     let staging: DataDirectory
     private let scratch: String
     /// Has the volumes, if the backup is from a repository.
     var stored: RepositoryBackup?
-    /// The server that made the backup.
+    /// Whether this server takes the volumes of all hosts as its own, as a copy does.
+    var gathers: Bool = false
+    /// The server that made the backup; empty for `martlet up`.
     private(set) var server: String = ""
-    /// Of the volumes that are in place.
-    private var restored: [VolumePlace: VolumeOutcome] = [:]
-    /// What the backup's list says of the others, and what applies to those that it does not name.
-    private var listed: [VolumePlace: VolumeOutcome] = [:]
-    private var unlisted: String = "a snapshot holds no volumes"
-    /// Of the volumes that come from other backups.
-    private var origins: [VolumePlace: String] = [:]
+    private var main: (any OpenBackup)?
+    private var search: CopySearch?
+    /// By subject: the copies that are in place, and what this host refused of each.
+    private var placed: [String: (found: CopySearch.Found, at: VolumePlace, refused: String?)] = [:]
+    /// By subject: other hosts' volumes for which there was no room.
+    private var leftOut: [String: (node: String, cause: String)] = [:]
+    /// By the name of a candidate; nil if it cannot be read.
+    private var opened: [String: (any OpenBackup)?] = [:]
+    /// By backup, what has turned out to be unreadable.
+    private var damage: [String: Damage] = [:]
     private var unreadable: [String] = []
-    private var leftOut: [VolumePlace: String] = [:]
-    private var storeBytes: UInt64 = 0
 
     package init(staging: DataDirectory, scratch: String) {
         (self.staging, self.scratch) = (staging, scratch)
     }
 
-    private var unpacker: BackupUnpacker {
-        BackupUnpacker(staging: staging, server: server, scratch: scratch, storeBytes: storeBytes)
+    /// Where `open` leaves the store.
+    var snapshot: String { scratch + "/main/snapshot" }
+
+    /// Checks the backup that the store is restored from, and unpacks all but its volumes.
+    package mutating func open(_ path: String, shown: String) throws {
+        let folder = scratch + "/main"
+        try Files.makeDirectories(folder)
+        let file = try OpenBackupFile(
+            RestoreSource.Chosen(path: path, shown: shown), source: shown, scratch: folder,
+            into: staging)
+        server = file.header.server
+        main = stored.map { OpenRepositoryBackup($0, file: file, scratch: folder) } ?? file
     }
 
-    /// Unpacks the backup that the store is restored from, but for other hosts' volumes.
-    package mutating func unpack(_ reader: BackupReader, snapshot: String, skipsVolumes: Bool)
-        throws
-    {
-        server = reader.header.server
-        var unpacked = BackupUnpacker.Unpacked()
-        try unpacker.run(reader, snapshot: snapshot, into: &unpacked) { [unpacker] in
-            !skipsVolumes && unpacker.isOwn($0.node)
-        }
-        guard !skipsVolumes else { return unlisted = "--without-volumes leaves it out" }
-        if let stored { try unpacker.run(stored, into: &unpacked) { unpacker.isOwn($0.node) } }
-        unlisted = "the backup does not hold it"
-        listed = Self.outcomes(in: unpacked)
-        adopt(unpacked, remark: nil)
-    }
-
-    /// Unpacks the other hosts' volumes from the same backup, as far as there is room. They come
-    /// last, so that they never take that of the store or of this host's volumes.
+    /// Puts the volumes in place. Those of other hosts come last and only as far as there is room,
+    /// so that they never take that of the store or of this host's volumes.
     ///
-    /// - Parameter storeBytes: what the replica is yet to write.
-    package mutating func unpackWaiting(from path: String, storeBytes: UInt64) throws {
-        self.storeBytes = storeBytes
-        let (reader, unpacker) = (try BackupReader(path), unpacker)
-        var unpacked = BackupUnpacker.Unpacked()
-        if let stored {
-            try unpacker.run(stored, into: &unpacked) { !unpacker.isOwn($0.node) }
-        } else if !reader.header.volumeNodes.allSatisfy(unpacker.isOwn) {
-            try unpacker.run(reader, snapshot: nil, into: &unpacked) { !unpacker.isOwn($0.node) }
-        }
-        adopt(unpacked, remark: nil)
-    }
-
-    /// Looks for the claims' volumes that are not in place yet. A backup that cannot be read is
-    /// passed over with a note.
-    ///
-    /// - Parameter open: gives the path of a readable file.
-    package mutating func complete(
-        _ inventory: ClaimInventory, from candidates: [BackupCandidate],
-        _ open: (BackupCandidate) throws -> String
-    ) {
-        // The retained original of a moved volume is a volume of its own.
-        var present: Set<VolumePlace> = []
-        for case .local(let volume) in inventory.items.map(\.place) {
-            present.formUnion(volume.places)
-        }
-        for candidate in candidates {
-            var unpacker = unpacker
-            var wanted: Set<VolumePlace> = []
-            for case .local(let volume) in inventory.items.map(\.place)
-            where outcome(of: volume).state == .missing && !isLeftOut(volume) {
-                wanted.formUnion(volume.places)
-                // The annotations of a volume must not lead out of the data directory.
-                guard NameRules.dnsSubdomain(volume.node).isEmpty else { continue }
-                for origin in volume.origins where !present.contains(origin) {
-                    wanted.insert(origin)
-                    unpacker.moves[origin] = volume.places[0]
-                }
+    /// - Parameters:
+    ///   - others: the backups of the source in which to look for copies that are better.
+    ///   - storeBytes: what the replica is yet to write.
+    package mutating func fill(
+        _ inventory: ClaimInventory, others: [BackupCandidate], of request: RestoreRequest,
+        storeBytes: UInt64
+    ) throws {
+        guard let main else { return }
+        let (wanted, homes) = Self.wanted(inventory, held: main.contents.held)
+        while true {
+            let search = find(wanted, main: main, others, RestoreSource(request, scratch: scratch))
+            self.search = search
+            func home(_ one: CopySearch.Found) -> VolumePlace {
+                homes[one.subject].flatMap { $0.contains(one.place) ? nil : $0.first } ?? one.place
             }
-            guard wanted.contains(where: { candidate.volumeNodes?.contains($0.node) ?? true })
-            else { continue }
-            var unpacked = BackupUnpacker.Unpacked()
+            let due = search.found.filter {
+                placed[$0.subject]?.found.backup.shown != $0.backup.shown
+                    && leftOut[$0.subject] == nil
+            }
+            var current: CopySearch.Found?
             do {
-                if let other = try stored?.listing.open(candidate) {
-                    try unpacker.run(other, into: &unpacked, wants: wanted.contains)
-                } else {
-                    let reader = try BackupReader(try open(candidate))
-                    try unpacker.run(reader, snapshot: nil, into: &unpacked, wants: wanted.contains)
+                for isFirst in [true, false] {
+                    try CopySearch.read(due.filter { isOwn(home($0).node) == isFirst }) {
+                        one, archive in
+                        current = one
+                        try unpack(archive, of: one, at: home(one), storeBytes: storeBytes)
+                        current = nil
+                    }
+                }
+                return recordOrigins()
+            } catch let error as RepositoryError where error.cause == .damaged {
+                guard let current else { throw error }
+                let known = damage[current.backup.shown]?.places ?? []
+                damage[current.backup.shown] = Damage(
+                    "\(error)", places: known.union([current.place]))
+            }
+        }
+    }
+
+    /// By subject: where backups may have the data, and where the node looks for it.
+    private static func wanted(_ inventory: ClaimInventory, held: [VolumePlace]) -> (
+        places: [String: [VolumePlace]], homes: [String: [VolumePlace]]
+    ) {
+        var volumes: [String: LocalVolume] = [:]
+        for item in inventory.items {
+            // The annotations of a volume must not lead out of the data directory.
+            if case .local(let volume) = item.place, NameRules.dnsSubdomain(volume.node).isEmpty {
+                volumes[item.subject] = volume
+            }
+        }
+        // The retained original of a moved volume is a volume of its own.
+        let present = Set(volumes.values.flatMap(\.places))
+        var places = volumes.mapValues {
+            $0.places + $0.origins.reversed().filter { !present.contains($0) }
+        }
+        for place in Set(held).subtracting(places.values.joined()) {
+            places["directory \(place.node)/\(place.name)"] = [place]
+        }
+        return (places, volumes.mapValues(\.places))
+    }
+
+    /// A backup that cannot be read is passed over with a note.
+    private mutating func find(
+        _ wanted: [String: [VolumePlace]], main: any OpenBackup, _ others: [BackupCandidate],
+        _ source: RestoreSource
+    ) -> CopySearch {
+        var search = CopySearch(wanted, acceptsEmpty: true)
+        func offer(_ backup: any OpenBackup) -> Bool {
+            if damage[backup.shown] == nil {
+                damage[backup.shown] = (backup as? OpenRepositoryBackup)?.stored.loss
+            }
+            return search.offer(backup, damage: damage[backup.shown])
+        }
+        _ = offer(main)
+        for candidate in others {
+            guard
+                search.unsettled.values.joined().contains(where: {
+                    candidate.volumeNodes?.contains($0.node) ?? true
+                })
+            else { continue }
+            do {
+                guard
+                    let backup = try opened[candidate.name]
+                        ?? source.open(candidate, in: stored?.listing)
+                else { continue }
+                opened[candidate.name] = backup
+                // A copy of the cluster has volumes of the same names.
+                if try backup.line != main.line && backup.cluster() != main.cluster()
+                    || !offer(backup)
+                {
+                    backup.close()
                 }
             } catch {
+                opened[candidate.name] = .some(nil)
                 unreadable.append("passed over \(candidate.name): \(error)")
             }
-            adopt(unpacked, remark: "taken from \(candidate.name) of \(candidate.time.rfc3339)")
-            for place in unpacked.volumes.keys {
-                origins[place] = VolumeOrigins.describe(candidate.name, made: candidate.time)
-            }
         }
+        return search
     }
 
-    /// Notes beside the other hosts' volumes which backup each is from.
-    ///
-    /// - Parameter main: describes the backup that the store is restored from.
-    func recordOrigins(main: String) {
-        var ofNode: [String: [String: String]] = [:]
-        for (place, outcome) in restored where !unpacker.isOwn(place.node) {
-            ofNode[place.node, default: [:]][place.name] =
-                VolumeOrigins.inherited(from: outcome.remark) ?? origins[place] ?? main
+    /// Whether the node is one of this host.
+    private func isOwn(_ node: String) -> Bool {
+        node == server || server.isEmpty && StoredCluster.localNumber(ofNode: node) != nil
+    }
+
+    /// Whether the node's volumes stay here only until it fetches them.
+    private func waits(_ node: String) -> Bool { !isOwn(node) && !gathers }
+
+    private func folder(of node: String) -> String {
+        waits(node)
+            ? RestoredVolumes.folder(of: node, in: staging)
+            : "\(staging.path)/\(server.isEmpty ? node : "node")/storage"
+    }
+
+    /// The volume appears whole or not at all.
+    private mutating func unpack(
+        _ source: @escaping BackupFile.Source, of one: CopySearch.Found, at place: VolumePlace,
+        storeBytes: UInt64
+    ) throws {
+        let (node, folder) = (place.node, folder(of: place.node))
+        let disk = waits(node) ? Files.folder(of: folder) : folder
+        let work = disk + "/.unpacking"
+        try Files.makeDirectories(work)
+        defer { Files.remove(work) }
+        let room =
+            isOwn(node)
+            ? try RestoreRoom(needed: disk, host: scratch)
+            : try RestoreRoom(waiting: disk, host: scratch, storeBytes: storeBytes)
+        let archive = TarReader {
+            let piece: Bytes? = try source()
+            try room.take(piece?.count ?? 0)
+            return piece
         }
-        for (node, known) in ofNode {
-            // They only add to a remark, so a full disk must not fail the restore here.
-            try? VolumeOrigins.write(known, in: RestoredVolumes.folder(of: node, in: staging))
+        let refused: [String: TreeUnpacker.Omissions]
+        do {
+            refused = try TreeUnpacker.unpack(
+                { try archive.next()?.renamed(top: "tree") }, into: work)
+        } catch let error where RestoreRoom.isShortage(error) {
+            guard !isOwn(node) else {
+                throw CommandError("the volumes of \(node) do not fit: \(error)")
+            }
+            return leftOut[one.subject] = (node, "\(error)")
+        }
+        if let earlier = placed[one.subject] { Files.remove("\(folder)/\(earlier.at.name)") }
+        // Directories without a claim may have one name on several hosts.
+        let name =
+            try Files.isPresent("\(folder)/\(place.name)") ? "\(place.name).\(node)" : place.name
+        try Files.makeDirectories(folder)
+        try Files.moveVolume(work + "/tree", to: "\(folder)/\(name)")
+        placed[one.subject] = (one, VolumePlace(node: node, name: name), refused["tree"]?.text)
+    }
+
+    /// Notes beside the other hosts' volumes which copy each is.
+    private func recordOrigins() {
+        for (node, copies) in Dictionary(grouping: placed.values, by: \.at.node) where waits(node) {
+            // A full disk must not fail the restore here.
+            try? VolumeOrigins.write(copies.map { ($0.at.name, $0.found) }, in: folder(of: node))
         }
     }
 
@@ -135,8 +219,7 @@ package struct VolumeRestore {
                 return BackupContents.Record(
                     subject: item.subject, place: nil, outcome: .missing(reason))
             case .local(let volume):
-                var found: VolumeOutcome = outcome(of: volume)
-                found.pauseMilliseconds = nil
+                let found: VolumeOutcome = outcome(of: item.subject)
                 guard found != VolumeOutcome(state: .saved),
                     found.state != .missing || !volume.places.contains(where: isPresent)
                 else { return nil }
@@ -144,51 +227,44 @@ package struct VolumeRestore {
                     subject: item.subject, place: volume.places[0], outcome: found)
             }
         }
-        let waiting: [String] = Set(restored.keys.map(\.node)).sorted().filter {
-            !server.isEmpty && $0 != server
+        let waiting = Set(placed.values.map(\.at.node)).sorted().filter {
+            !server.isEmpty && waits($0)
         }
-        let causes = Dictionary(leftOut.map { ($0.key.node, $0.value) }) { min($0, $1) }
+        let causes = Dictionary(leftOut.values.map { ($0.node, $0.cause) }) { min($0, $1) }
         let advice: [String] = causes.sorted { $0.key < $1.key }.map { node, cause in
-            "volumes of \(node) are left out: \(cause); if \(node) has lost them, restore again"
-                + " with a larger disk mounted at DATA-DIR/\(RestoredVolumes.folderName)"
+            "volumes of \(node) are left out: \(cause); "
+                + (gathers ? "" : "if \(node) has lost them, ")
+                + "restore again with a larger disk mounted at"
+                + " DATA-DIR/\(gathers ? "node/storage" : RestoredVolumes.folderName)"
         }
-        return unreadable
-            + records.map { ($0.subject.hasPrefix("claim") ? "volume of " : "") + $0.line }
-            + advice
+        let lines: [String] = records.map {
+            ($0.subject.hasPrefix("claim") ? "volume of " : "") + $0.line
+        }
+        let warnings: [String] = search?.warnings ?? []
+        return [unreadable, lines, warnings, advice].flatMap { $0 }
             + waiting.map { "when \($0) connects, it fetches the volumes that it has lost" }
     }
 
-    private func isLeftOut(_ volume: LocalVolume) -> Bool {
-        (volume.places + [VolumePlace(node: volume.node, name: "")]).contains { leftOut[$0] != nil }
-    }
-
-    private func outcome(of volume: LocalVolume) -> VolumeOutcome {
-        if let found = volume.places.compactMap({ restored[$0] }).first { return found }
-        if isLeftOut(volume) { return .missing("this server has no room for it") }
-        let said: VolumeOutcome? = volume.places.compactMap { listed[$0] }.first
-        // It had no directory yet, and its node will make one.
-        if said?.state == .saved, volume.isUnused { return VolumeOutcome(state: .saved) }
-        return .missing(said?.problem ?? unlisted)
-    }
-
-    private mutating func adopt(_ unpacked: BackupUnpacker.Unpacked, remark: String?) {
-        let said: [VolumePlace: VolumeOutcome] = Self.outcomes(in: unpacked)
-        leftOut.merge(unpacked.leftOut) { first, _ in first }
-        for (place, refusals) in unpacked.volumes {
-            var outcome: VolumeOutcome =
-                said[unpacked.origins[place] ?? place] ?? VolumeOutcome(state: .saved)
-            let remarks: [String] = [remark, outcome.remark].compactMap { $0 }
-            outcome.remark = remarks.isEmpty ? nil : remarks.joined(separator: "; ")
-            restored[place] = outcome.adding(refusals)
+    private func outcome(of subject: String) -> VolumeOutcome {
+        guard let search else {
+            return .missing(
+                main == nil ? "a snapshot holds no volumes" : "--without-volumes leaves it out")
         }
-    }
-
-    private static func outcomes(in unpacked: BackupUnpacker.Unpacked)
-        -> [VolumePlace: VolumeOutcome]
-    {
-        let pairs: [(VolumePlace, VolumeOutcome)] = (unpacked.contents?.records ?? []).compactMap {
-            record in record.place.map { ($0, record.outcome) }
+        guard let (one, _, refused) = placed[subject] else {
+            // It had no directory yet, and its node will make one.
+            if search.empty.contains(subject) { return VolumeOutcome(state: .saved) }
+            if leftOut[subject] != nil { return .missing("this server has no room for it") }
+            return .missing(search.reason(forLacking: subject) ?? "the backup does not hold it")
         }
-        return Dictionary(pairs) { first, _ in first }
+        let said = one.copy.record.outcome
+        let other = opened.first { $0.value?.shown == one.backup.shown }.map {
+            "taken from \($0.key) of \(one.copy.instant.rfc3339)"
+        }
+        let remarks = [other, said.remark].compactMap { $0 }
+        return VolumeOutcome(
+            state: said.state, problem: said.problem,
+            remark: remarks.isEmpty ? nil : remarks.joined(separator: "; ")
+        )
+        .adding(refused.map { [$0] } ?? [])
     }
 }

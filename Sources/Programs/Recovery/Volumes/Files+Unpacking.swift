@@ -12,17 +12,18 @@ extension Files {
     /// - Returns: what this host refused of the tree.
     static func unpackVolume(
         _ archive: @escaping BackupFile.Source, in work: String, to target: String,
-        take: @escaping (Int) throws -> Void
+        take: @escaping (Int) throws -> Void,
+        reading: (@escaping BackupFile.Source) -> ArchiveEntry.Source = { TarReader($0).next }
     ) throws -> String? {
         defer { remove(work) }
-        let reader = TarReader {
+        let entries = reading {
             let piece: Bytes? = try archive()
             try take(piece?.count ?? 0)
             return piece
         }
         let refused: [String: TreeUnpacker.Omissions] = try namingShortage {
             try makeDirectories(work)
-            return try TreeUnpacker.unpack(reader.next, into: work)
+            return try TreeUnpacker.unpack(entries, into: work)
         }
         return refused[try placeVolume(in: work, at: target)]?.text
     }
@@ -34,6 +35,14 @@ extension Files {
         {
             throw CommandError("the disk is too full for the volume: \(error)")
         }
+    }
+
+    /// In hexadecimal.
+    static func sha256(_ path: String) throws -> String {
+        String(
+            try HostProgram.output(
+                "sha256sum", ["--zero", "--", path], within: HostProgram.bulkDeadline
+            ).prefix(64))
     }
 
     static func syncFileSystem(of path: String) throws {

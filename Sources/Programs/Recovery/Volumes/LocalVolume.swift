@@ -1,3 +1,4 @@
+import Catalogue
 import Documents
 import Glibc
 import Host
@@ -50,14 +51,6 @@ struct LocalVolume {
         let other: [String] = parts.count == 2 && parts[0] == "storage" ? [String(parts[1])] : []
         return ([name] + other).map { VolumePlace(node: node, name: $0) }
     }
-}
-
-/// An entry of a node's `storage` folder.
-package struct VolumePlace: Codable, Sendable, Hashable {
-    let node: String
-    let name: String
-
-    package init(node: String, name: String) { (self.node, self.name) = (node, name) }
 }
 
 extension DataDirectory {

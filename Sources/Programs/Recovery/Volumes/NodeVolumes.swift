@@ -1,5 +1,6 @@
 import Backup
 import Basics
+import Catalogue
 import HTTP
 import Host
 import NIOCore
@@ -36,8 +37,9 @@ struct NodeVolumes: Sendable {
             return bytes
         }
         if let archive, try !Self.send(archive, on: stream, place) { stream.close() }
-        return try Self.step(place, call == .keep ? Self.quickMilliseconds : Self.slowMilliseconds)
-        {
+        return try Self.step(
+            place, [.keep, .list].contains(call) ? Self.quickMilliseconds : Self.slowMilliseconds
+        ) {
             let bytes: Bytes? = try? await withTaskCancellationHandler {
                 try await reply.value
             } onCancel: {

@@ -7,6 +7,8 @@ enum VolumeCall: String, Sendable {
     case keep
     case discard
     case measure
+    /// Names all directories of the node, whichever volume the route names.
+    case list
     /// The two ends of a move, which speak through a `MirrorLink` and give no `Answer`.
     case send, receive
 
@@ -15,6 +17,7 @@ enum VolumeCall: String, Sendable {
 
         var place: Place?
         var bytes: UInt64?
+        var names: [String]?
         /// What the node could not store of a staged archive.
         var omitted: String?
         var failure: String?

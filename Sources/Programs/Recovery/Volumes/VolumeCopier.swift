@@ -1,5 +1,6 @@
 import Backup
 import Basics
+import Catalogue
 import Disks
 import Host
 import Logging
@@ -24,6 +25,11 @@ package final class VolumeCopier: Sendable {
     /// Is held from a group's first command to its last.
     private let turn: Locked<Void> = Locked(())
     private let hasRecovered: Locked<Bool> = Locked(false)
+
+    /// The volumes that seemed idle and were not, with their fingerprints at their last copy. Such
+    /// a volume is read in place again only after it has stayed the same from one backup to the
+    /// next.
+    private let restless: Locked<[String: Int]> = Locked([:])
 
     private var storage: String { pods.storage }
 
@@ -79,45 +85,131 @@ package final class VolumeCopier: Sendable {
     }
 
     /// Blocks. An error of `emit` or of `check`, which is called often, ends the work.
-    func copy(_ mode: VolumeMode, check: @escaping () throws -> Void, emit: Emit) throws {
+    func copy(
+        _ mode: VolumeMode, skipping: Set<String>, check: @escaping () throws -> Void, emit: Emit
+    ) throws {
         try recoverOnce()
-        let all: [VolumeUser] = try pods.users()
-        for group in VolumeUser.groups(of: try Files.volumeNames(in: storage), users: all) {
-            // Pods may have come and gone during the earlier groups.
-            let users: [VolumeUser] = try pods.users().filter {
-                !$0.volumes.isDisjoint(with: group)
-            }
-            let isWritten: Bool = users.flatMap(\.containers).contains { !$0.written.isEmpty }
-            if mode == .consistent, isWritten {
-                try copyAtOneInstant(group, users, check: check, emit: emit)
-            } else {
-                try copyLive(group, users, problems: [], emit: emit)
+        let names = try Files.volumeNames(in: storage).filter { !skipping.contains($0) }
+        restless.withLock { $0 = $0.filter { names.contains($0.key) } }
+        for group in VolumeUser.groups(of: names, users: try pods.users()) {
+            var current = ""
+            try copy(group, mode, check: check) { event in
+                if case .begin(let name) = event { current = name }
+                guard case .end(var outcome) = event, group.count > 1 else {
+                    return try emit(event)
+                }
+                outcome.companions = group.filter { $0 != current }
+                try emit(.end(outcome))
             }
         }
     }
 
-    /// A failure of the second command is reported with the last volume.
-    private func copyLive(
-        _ group: [String], _ users: [VolumeUser], problems: [String], emit: Emit
+    /// Pods come and go during a backup.
+    private func users(of group: [String]) throws -> [VolumeUser] {
+        try pods.users().filter { !$0.volumes.isDisjoint(with: group) }
+    }
+
+    private func copy(
+        _ group: [String], _ mode: VolumeMode, check: @escaping () throws -> Void, emit: Emit
     ) throws {
-        var last: VolumeOutcome?
-        let events: VolumeEvent.Source = VolumeEvent.live(group, in: storage)
-        let late: [String] = try withHooks(of: users) { early in
-            while let event: VolumeEvent = try events() {
-                if let outcome: VolumeOutcome = last.take() { try emit(.end(outcome)) }
-                guard case .end(let outcome) = event else {
+        let users = try users(of: group)
+        let isWritten = users.flatMap(\.containers).contains { !$0.written.isDisjoint(with: group) }
+        let hasHooks = users.contains { $0.before != nil || $0.after != nil || $0.problem != nil }
+        guard mode == .consistent, isWritten || !hasHooks else {
+            return try copyLive(group, users, excuse: nil, emit: emit)
+        }
+        let sent = hasHooks ? [:] : try copyWhileIdle(group, isWritten: isWritten, emit: emit)
+        if sent.count < group.count {
+            try copyAtOneInstant(group, sent: sent, check: check, emit: emit)
+        }
+    }
+
+    private func survey(_ name: String) -> (fingerprint: Int, isIdle: Bool)? {
+        // The copy itself reports a volume that cannot be read.
+        try? LiveTree.survey(folder: storage, name: name)
+    }
+
+    /// Reads the volumes in place for as long as they stay as they were before the first was read.
+    /// One that changes is withdrawn. Returns the fingerprints of those that were sent.
+    private func copyWhileIdle(_ group: [String], isWritten: Bool, emit: Emit) throws -> [String:
+        Int?]
+    {
+        let (surveys, instant) = (group.map(survey), WallTime.now())
+        var isIdle = true
+        for case (let name, let found?) in zip(group, surveys) {
+            let last = restless.withLock {
+                $0[name] == nil ? nil : $0.updateValue(found.fingerprint, forKey: name)
+            }
+            isIdle = isIdle && found.isIdle && last ?? found.fingerprint == found.fingerprint
+        }
+        guard isIdle || !isWritten else { return [:] }
+        var sent: [String: Int?] = [:]
+        for (name, fingerprint) in zip(group, surveys.map { $0?.fingerprint }) {
+            let events = VolumeEvent.live(name, in: storage, fingerprint: fingerprint)
+            while let event = try events() {
+                guard case .end(var outcome) = event else {
                     try emit(event)
                     continue
                 }
-                last = outcome.adding(problems + early)
+                // The first volume can still be withdrawn if one of the others has woken up.
+                let others = sent.isEmpty ? Array(zip(group, surveys).dropFirst()) : []
+                if outcome.state == .changed
+                    || others.contains(where: { survey($0)?.fingerprint != $1?.fingerprint })
+                {
+                    restless.withLock { for member in group { $0[member] = 0 } }
+                    try emit(.end(.missing("it changed while it was read")))
+                    return sent
+                }
+                if outcome.isSound {
+                    (outcome.instant, outcome.pauseMilliseconds) = (
+                        instant.microseconds, isWritten ? 0 : nil
+                    )
+                }
+                try emit(.end(outcome))
+            }
+            sent[name] = .some(fingerprint)
+        }
+        return sent
+    }
+
+    /// Reads the volumes in place, whatever their writers do. A failure of the second command is
+    /// reported with the last volume.
+    ///
+    /// - Parameter excuse: is added to each volume that has changed.
+    private func copyLive(
+        _ group: [String], _ users: [VolumeUser], sent: [String: Int?] = [:], excuse: String?,
+        emit: Emit
+    ) throws {
+        var last: VolumeOutcome?
+        let late: [String] = try withHooks(of: users) { early in
+            let fingerprints = group.map { group.count > 1 ? survey($0)?.fingerprint : nil }
+            let isApart = hasChanged(sent)
+            for (name, fingerprint) in zip(group, fingerprints) where sent[name] == nil {
+                let events = VolumeEvent.live(name, in: storage, fingerprint: fingerprint)
+                while let event: VolumeEvent = try events() {
+                    if let outcome: VolumeOutcome = last.take() { try emit(.end(outcome)) }
+                    guard case .end(var outcome) = event else {
+                        try emit(event)
+                        continue
+                    }
+                    if isApart, outcome.state == .saved { outcome.state = .changed }
+                    if outcome.state == .changed { outcome.problem = excuse }
+                    last = outcome.adding(early)
+                }
             }
         }
         if let last { try emit(.end(last.adding(late))) }
     }
 
+    private func hasChanged(_ sent: [String: Int?]) -> Bool {
+        sent.contains { survey($0.key)?.fingerprint != $0.value }
+    }
+
+    /// Mirrors the volumes that are not `sent` yet, and sends the mirrors.
     private func copyAtOneInstant(
-        _ group: [String], _ users: [VolumeUser], check: @escaping () throws -> Void, emit: Emit
+        _ group: [String], sent: [String: Int?], check: @escaping () throws -> Void, emit: Emit
     ) throws {
+        let names = group.filter { sent[$0] == nil }
         let scratch: String = "\(storage)/\(Self.scratchPrefix)\(UInt64.random(in: 0 ... .max))"
         var claim: DiskClaim?
         func discard() {
@@ -125,72 +217,35 @@ package final class VolumeCopier: Sendable {
             claim.take()?.release()
         }
         defer { discard() }
-        var trees: [StagedTree] = []
+        let copy: PausedCopy
         var outcomes: [VolumeOutcome] = []
         do {
             let room = try DiskClaim(.backup, in: storage, host: directory.path)
             claim = room
             defer { room.settle() }
-            let progress: StagedTree.Progress = { bytes, files in
+            copy = try PausedCopy(names, in: storage, scratch: scratch) { bytes, files in
                 try check()
                 if bytes + files > 0 { try room.take(UInt64(bytes), files: UInt64(files)) }
             }
-            trees = try group.map { name in
-                try Files.makeDirectories("\(scratch)/\(name)")
-                return try StagedTree(folder: storage, name: name, scratch: "\(scratch)/\(name)")
-            }
-            for tree in trees { try tree.refresh(isLast: false, progress: progress) }
-            let late: [String] = try withHooks(of: users, pauses: true) { early in
-                for tree in trees { try tree.refresh(isLast: false, progress: progress) }
-                outcomes = try finish(trees, users, progress).map { $0.adding(early) }
+            let late: [String] = try withHooks(of: try users(of: group), pauses: true) { early in
+                try copy.catchUp()
+                outcomes = try copy.finish(
+                    pausing: try users(of: group), of: pods, journal: pauseJournal
+                ) { hasChanged(sent) }
+                .map { $0.adding(early) }
             }
             outcomes = outcomes.map { $0.adding(late) }
         } catch {
             discard()
             try check()
-            let problem: String = "no copy as of one instant could be made: \(error)"
-            return try copyLive(group, users, problems: [problem], emit: emit)
+            let excuse: String = "no copy as of one instant could be made: \(error)"
+            return try copyLive(group, try users(of: group), sent: sent, excuse: excuse, emit: emit)
         }
-        for (name, (tree, outcome)) in zip(group, zip(trees, outcomes)) {
+        for (name, (mirror, outcome)) in zip(names, zip(copy.mirrors, outcomes)) {
             let events: VolumeEvent.Source = VolumeEvent.volume(name) {
-                (tree.entries(), { outcome })
+                (mirror.entries(), { outcome })
             }
             while let event: VolumeEvent = try events() { try emit(event) }
-        }
-    }
-
-    /// The last refresh, with the writers paused. If time runs out, it is done while they run.
-    private func finish(
-        _ trees: [StagedTree], _ users: [VolumeUser], _ progress: StagedTree.Progress
-    ) throws -> [VolumeOutcome] {
-        func refresh(_ progress: StagedTree.Progress) throws -> [Bool] {
-            for tree in trees { try tree.refresh(isLast: true, progress: progress) }
-            return try trees.map { try $0.hasChanged(progress: progress) }
-        }
-        let limit: Duration = users.map(\.pauseMax).min() ?? VolumeUser.defaultPause
-        let writers: [WriterPause.Target] = try pods.writers(among: users)
-        do {
-            PodPauses.process.begin(users.map(\.uid))
-            defer { PodPauses.process.end() }
-            let pause = try WriterPause(journal: pauseJournal, limit: limit)
-            defer { pause.end() }
-            let start: MonotonicTime = .now()
-            try pause.stop(writers)
-            let changes: [Bool] = try refresh { bytes, files in
-                try pause.check()
-                try progress(bytes, files)
-            }
-            try pause.check()
-            let paused: UInt64 = MonotonicTime.now().milliseconds(since: start)
-            return changes.map { hasChanged in
-                hasChanged
-                    ? VolumeOutcome(state: .changed, problem: "it was written during the pause")
-                    : VolumeOutcome(state: .saved, pauseMilliseconds: paused)
-            }
-        } catch is WriterPause.Expired {
-            let problem: String = "a pause of \(limit.wholeMilliseconds) ms was too short"
-            return try refresh(progress).map { _ in VolumeOutcome(state: .changed, problem: problem)
-            }
         }
     }
 

@@ -1,5 +1,6 @@
 package import Backup
 package import Basics
+package import Catalogue
 import Host
 import Settings
 
@@ -45,13 +46,21 @@ extension VolumeEvent {
     }
 
     /// The events of a volume that is read while it may be written.
-    static func live(_ name: String, in folder: String, remark: String? = nil) -> Source {
+    ///
+    /// - Parameter fingerprint: it also counts as changed unless it still has this one.
+    static func live(
+        _ name: String, in folder: String, remark: String? = nil, fingerprint: Int? = nil
+    ) -> Source {
         volume(name) {
-            let tree = try LiveTree(folder: folder, name: name)
-            return (
-                tree.next,
-                { VolumeOutcome(state: try tree.hasChanged() ? .changed : .saved, remark: remark) }
-            )
+            let (tree, start) = (try LiveTree(folder: folder, name: name), WallTime.now())
+            func outcome() throws -> VolumeOutcome {
+                let hasChanged =
+                    try tree.hasChanged() || tree.fingerprint != fingerprint ?? tree.fingerprint
+                var outcome = VolumeOutcome(state: hasChanged ? .changed : .saved, remark: remark)
+                outcome.instant = start.microseconds
+                return outcome
+            }
+            return (tree.next, outcome)
         }
     }
 

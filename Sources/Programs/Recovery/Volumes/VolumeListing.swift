@@ -1,5 +1,5 @@
-import Backup
 import Basics
+import Catalogue
 import Documents
 import HTTP
 import Host
@@ -9,6 +9,7 @@ import KubernetesClient
 import Objects
 package import Settings
 import Views
+import Volumes
 
 /// The local volumes of a running cluster.
 package struct VolumeListing: Sendable {
@@ -17,17 +18,22 @@ package struct VolumeListing: Sendable {
         package let claim: String
         package let volume: String
         package let node: String
-        /// The volume's phase, `Stranded` if its node is gone, or `Lost` if its directory is.
+        /// The volume's phase, `Stranded` if its node is gone, `Lost` if its directory is, or
+        /// `Unclaimed` for a directory without a volume.
         package var status: String
         /// On the disk; nil if that is not known.
         package var bytes: UInt64?
-        /// The time of the newest backup that holds the volume without a problem.
+        /// The instant of its newest good copy.
         package let lastBackup: String?
     }
 
     private let directory: DataDirectory
     private let volumes: [(local: LocalVolume, phase: String, created: WallTime?)]
     private let nodes: Set<String>
+    /// The Ready nodes that keep local volumes.
+    private let keepers: [String]
+    /// The directories that any PersistentVolume may lead to.
+    private let named: Set<String>
     private let schedulable: Set<String>
 
     /// Asks any server that the data directory knows.
@@ -43,7 +49,19 @@ package struct VolumeListing: Sendable {
         nodes = Set(listed.map(\.metadata.name))
         schedulable = Set(
             listed.filter { !$0.spec.unschedulable && $0.spec.taints.isEmpty }.map(\.metadata.name))
-        volumes = try await list("persistentvolumes").compactMap { json in
+        keepers = listed.filter { node in
+            node.metadata.annotations[LocalStorage.pathAnnotation] != nil
+                && !node.status.nodeInfo.containerRuntimeVersion.hasPrefix("simulated:")
+                && node.status.conditions.contains { $0.type == "Ready" && $0.status == "True" }
+        }.map(\.metadata.name)
+        let all = try await list("persistentvolumes")
+        named = Set(
+            all.map { CoreV1.PersistentVolume($0) }.flatMap {
+                [$0.metadata.name]
+                    + ($0.spec.local.path.pathParts + $0.spec.hostPath.path.pathParts).map(
+                        String.init)
+            })
+        volumes = all.compactMap { json in
             let object = Object(kind: .persistentVolume, json: json)
             let phase: String = CoreV1.PersistentVolume(json).status.phase
             return LocalVolume(json).map { ($0, phase, object.creationTimestamp) }
@@ -61,31 +79,19 @@ package struct VolumeListing: Sendable {
     /// Has each node measure its volumes. `problems` say why sizes are missing. Blocks.
     ///
     /// - Parameter published: the backups of all servers.
-    package func rows(published: [BackupCatalog.Entry]) throws -> (rows: [Row], problems: [String])
+    package func rows(published: [BackupListing.Entry]) throws -> (rows: [Row], problems: [String])
     {
-        let local: [BackupCatalog.Entry] = try BackupCatalog.local(directory)
-        let reports: [BackupReport] = try local.filter { $0.kind == "backup+volumes" }.map {
-            try BackupIndex(directory).report(of: $0.location)
-        }
-        let own: String = try HostSettings.read(directory)?.identity.name ?? "local"
-        // Of other servers' files, only the number of volumes that fall short is known here.
-        let complete: [BackupRank] = published.filter {
-            $0.server != own && $0.kind == "backup+volumes" && $0.claims?.shortfalls == 0
-        }.map(\.rank)
+        let entries = BackupListing.oldestFirst(
+            try BackupListing.all(directory, published: published)
+        ).reversed()
         var problems: [String: String] = [:]
-        let rows: [Row] = volumes.map { volume, phase, created in
-            let stored = published.filter {
-                $0.lastGoodCopies?.isDisjoint(
-                    with: Self.places(of: volume, created: created, at: $0.rank.time)) == false
-            }
-            let holders: [BackupRank] =
-                reports.filter { Self.holds($0, volume, created: created) }
-                .map { BackupRank($0.header) }
-                + complete.filter { phase == "Bound" && created ?? $0.time < $0.time }
+        var rows: [Row] = volumes.map { volume, phase, created in
+            let last = entries.lazy.compactMap {
+                Self.goodCopy(of: volume, created: created, isBound: phase == "Bound", in: $0)
+            }.first
             var row = Row(
                 claim: volume.claim, volume: volume.name, node: volume.node, status: phase,
-                lastBackup: BackupRank.oldestFirst(holders + stored.map(\.rank)) { $0 }.last?.time
-                    .rfc3339)
+                lastBackup: last?.rfc3339)
             if !nodes.contains(volume.node) {
                 if phase == "Bound" { row.status = "Stranded" }
             } else if problems[volume.node] == nil {
@@ -98,9 +104,27 @@ package struct VolumeListing: Sendable {
             }
             return row
         }
-        return (
-            rows.sorted { ($0.claim, $0.volume) < ($1.claim, $1.volume) }, problems.values.sorted()
-        )
+        rows.sort { ($0.claim, $0.volume) < ($1.claim, $1.volume) }
+        for node in keepers where problems[node] == nil {
+            do { rows += try unclaimed(on: node) } catch {
+                problems[node] =
+                    "directories without a claim, which need an agent later than 0.5: \(error)"
+            }
+        }
+        return (rows, problems.values.sorted())
+    }
+
+    private func unclaimed(on node: String) throws -> [Row] {
+        let agent = NodeVolumes(directory: directory)
+        let names = try agent.call(.list, VolumePlace(node: node, name: "all")).names ?? []
+        return try names.filter { !named.contains($0) }.map { name in
+            let bytes =
+                NameRules.dnsSubdomain(name).isEmpty
+                ? try agent.call(.measure, VolumePlace(node: node, name: name)).bytes : nil
+            return Row(
+                claim: "-", volume: name, node: node, status: "Unclaimed", bytes: bytes,
+                lastBackup: nil)
+        }
     }
 
     /// Nil if it has lost its directory.
@@ -116,17 +140,20 @@ package struct VolumeListing: Sendable {
         return volume.places + volume.origins
     }
 
-    private static func holds(_ report: BackupReport, _ volume: LocalVolume, created: WallTime?)
-        -> Bool
-    {
-        let made = WallTime(milliseconds: report.header.createdMilliseconds)
-        switch report.holding {
-        case .listed(let contents):
-            return places(of: volume, created: created, at: made).contains { place in
-                contents.held.contains(place) && !contents.shortfalls.contains { $0.place == place }
-            }
-        case .nodes(let nodes):
-            return nodes.contains(volume.node) && created ?? made < made
+    /// The instant of the backup's copy, if that is the last good one at its destination.
+    private static func goodCopy(
+        of volume: LocalVolume, created: WallTime?, isBound: Bool, in entry: BackupListing.Entry
+    ) -> WallTime? {
+        let made = entry.rank.time
+        guard let good = entry.lastGoodCopies else {
+            // Of its files, a server of release 0.5 tells only how many volumes fall short.
+            let isWhole = entry.kind == "backup+volumes" && entry.claims?.isComplete == true
+            return isWhole && isBound && created ?? made < made ? made : nil
         }
+        guard let place = places(of: volume, created: created, at: made).first(where: good.contains)
+        else { return nil }
+        // In a repository, such a server calls changed copies good.
+        return entry.instants?[place.name].map(WallTime.init(seconds:))
+            ?? (entry.claims?.changed == 0 ? made : nil)
     }
 }

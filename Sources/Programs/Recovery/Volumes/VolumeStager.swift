@@ -1,5 +1,6 @@
 package import Backup
 package import Basics
+import Catalogue
 import Disks
 package import HTTP
 import Host
@@ -87,6 +88,7 @@ package final class VolumeStager: Sendable {
             Files.remove("\(staged.path)/.\(name)")
         case .measure where try place(of: name) == .placed:
             answer.bytes = try size(of: name)
+        case .list: answer.names = try Files.volumeNames(in: storage)
         case .discard, .measure, .send, .receive: break
         }
         answer.place = try place(of: name)

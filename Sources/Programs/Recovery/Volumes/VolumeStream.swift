@@ -1,5 +1,6 @@
 import Backup
 import Basics
+import Catalogue
 import HTTP
 import Host
 import Logging
@@ -26,7 +27,10 @@ enum VolumeStream {
     }
 
     /// Sends all volumes of a node as `VolumeFrames`.
-    static func send(_ copier: VolumeCopier, _ mode: VolumeMode, to writer: HTTPResponseWriter)
+    static func send(
+        _ copier: VolumeCopier, _ mode: VolumeMode, skipping: Set<String>,
+        to writer: HTTPResponseWriter
+    )
         async
     {
         await respond(writer) { write in
@@ -38,7 +42,7 @@ enum VolumeStream {
                 }
             }
             defer { heartbeat.cancel() }
-            try copier.copy(mode) {
+            try copier.copy(mode, skipping: skipping) {
                 if writer.isCancelled { throw CancellationError() }
             } emit: {
                 try write(try VolumeFrames.frame($0))

@@ -1,6 +1,7 @@
 package import APIServer
 import Backup
 import Basics
+import Catalogue
 package import HTTP
 import Host
 import Identity
@@ -33,14 +34,15 @@ package enum VolumeTransfer {
         ) -> any HTTPRequestReceiver {
             guard head.path == prefix + copier.node else { return next.handle(head, stream) }
             return AsyncHTTPHandler(bodyBytesMax: 0) { _, writer in
+                let parts = head.query.split(separator: "&skip=").map(String.init)
                 guard
                     let mode = [VolumeMode.live, .consistent].first(where: {
-                        query($0) == head.query
+                        query($0) == parts.first
                     })
                 else {
                     return VolumeStream.fail(writer, 400, "its agent is newer than this server")
                 }
-                await VolumeStream.send(copier, mode, to: writer)
+                await VolumeStream.send(copier, mode, skipping: Set(parts.dropFirst()), to: writer)
             }.handle(head, stream)
         }
     }
@@ -109,13 +111,20 @@ package enum VolumeTransfer {
 
     /// Asks a server of this data directory. The source blocks, and fails if the stream breaks.
     static func fetch(
-        node: String, _ mode: VolumeMode, through directory: DataDirectory
+        node: String, _ mode: VolumeMode, skipping: Set<String>, through directory: DataDirectory
     ) throws -> VolumeEvent.Source {
         guard NameRules.dnsSubdomain(node).isEmpty else {
             throw CommandError("no node has this name")
         }
-        let connection: HTTPClientConnection = try connect(through: directory)
-        let body = try VolumeStream.open("\(prefix)\(node)?\(query(mode))", on: connection)
+        func open(_ more: String) throws -> BackupFile.Source {
+            try VolumeStream.open(
+                "\(prefix)\(node)?\(query(mode))\(more)", on: try connect(through: directory))
+        }
+        let skips = skipping.sorted().filter { NameRules.dnsSubdomain($0).isEmpty }.map {
+            "&skip=" + $0
+        }
+        // An agent of release 0.5 refuses that, and sends all volumes.
+        let body = try (skips.isEmpty ? nil : try? open(skips.joined())) ?? open("")
         return try VolumeFrames.events(in: body, mode: mode)
     }
 

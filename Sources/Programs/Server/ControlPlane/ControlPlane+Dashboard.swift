@@ -45,18 +45,18 @@ extension ControlPlane {
     /// The newest backups of all servers. The names of claims are not for every viewer of the page.
     private static func backups(_ directory: DataDirectory, _ store: any Store) async throws -> JSON
     {
-        let local: [BackupCatalog.Entry] = try await onThread { try BackupCatalog.local(directory) }
-        let all = Set(local + (try await BackupCatalog.published(in: store)))
-        let newest: [BackupCatalog.Entry] = BackupCatalog.oldestFirst(all).reversed()
+        let published = try await BackupListing.published(in: store)
+        let all = try await onThread { try BackupListing.all(directory, published: published) }
+        let newest: [BackupListing.Entry] = BackupListing.oldestFirst(all).reversed()
             .filter { $0.bytes != nil && $0.kind != "snapshot" }
         return .array(
             newest.prefix(10).map { entry in
-                let isUnreadable: Bool = entry.kind == BackupCatalog.unreadable
+                let isUnreadable: Bool = entry.kind == BackupListing.unreadable
                 return [
                     "time": .string(entry.created), "server": .string(entry.server),
                     "claims": .string(
-                        entry.claims?.text ?? (isUnreadable ? "unreadable" : "not listed")),
-                    "complete": .bool(!isUnreadable && (entry.claims?.shortfalls ?? 0) == 0),
+                        entry.claimsText ?? (isUnreadable ? "unreadable" : "not listed")),
+                    "complete": .bool(entry.isComplete),
                 ]
             })
     }

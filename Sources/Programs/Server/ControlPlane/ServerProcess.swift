@@ -48,7 +48,7 @@ package struct ServerProcess {
             ? nil
             : try await ServerSettings(
                 directory, store: store, options.kubernetes, log: log, link: link)
-        let backups: BackupSchedule? = try BackupSchedule(
+        let backups: BackupService? = try BackupService(
             directory, layout: layout, replicaName: replica.name, snapshots: snapshots,
             replica: running, store: store, log: log, link: link
         ) { settings?.backups }
@@ -215,7 +215,7 @@ package struct ServerProcess {
 
     private func startStorePorts(
         _ store: LocalStore, _ running: Replica, _ admin: ReplicaAdmin,
-        _ backups: BackupSchedule?, _ early: [EarlyPort], _ group: any EventLoopGroup
+        _ backups: BackupService?, _ early: [EarlyPort], _ group: any EventLoopGroup
     ) async throws -> [HTTPServer] {
         var auth: EtcdAuthOptions = options.auth
         if options.clientPorts == nil, layout.holdsAllReplicas {
@@ -314,7 +314,7 @@ package struct ServerProcess {
 
     private func runPlugins(
         _ plane: ControlPlane?, _ store: LocalStore, _ running: Replica,
-        _ backups: BackupSchedule?, _ group: any EventLoopGroup, until stop: StopLatch
+        _ backups: BackupService?, _ group: any EventLoopGroup, until stop: StopLatch
     ) async {
         var snapshots: SnapshotSchedule.Options = self.snapshots
         // A server that joined a restored cluster may have been a member of the old one.

@@ -36,4 +36,12 @@ public struct ArchiveEntry {
 
     /// The first name of the path.
     public var topName: Bytes { Bytes(path.prefix { $0 != 0x2f }) }
+
+    /// The same entry in a tree of another name.
+    package func renamed(top name: String) -> ArchiveEntry {
+        var entry = self
+        if !path.isEmpty { entry.path = Bytes(name.utf8) + path.drop { $0 != 0x2f } }
+        if kind == .hardLink { entry.target = Bytes(name.utf8) + target.drop { $0 != 0x2f } }
+        return entry
+    }
 }

@@ -4,7 +4,7 @@ import Glibc
 import Host
 
 /// An open file or directory. It is closed with the last reference.
-final class Descriptor {
+final class Descriptor: Sendable {
     static let directoryFlags: Int32 = O_RDONLY | O_DIRECTORY | O_NOFOLLOW
 
     let number: Int32
@@ -56,6 +56,16 @@ final class Descriptor {
             guard put > 0 || errno == EINTR else { throw FileError("write", name) }
             done += max(0, put)
         }
+    }
+
+    /// Whether any write from now on is sure to change the ctime in `status`.
+    func settle(_ status: stat, now: WallTime) -> Bool {
+        Self.isOld(status, now: now) && martlet_expose_mapped_writes(number)
+    }
+
+    /// Timestamps are coarse, and a write sets them before it changes the content.
+    static func isOld(_ status: stat, now: WallTime) -> Bool {
+        status.st_ctim.tv_sec < now.seconds - 2
     }
 
     func resize(to size: Int64) throws(FileError) {

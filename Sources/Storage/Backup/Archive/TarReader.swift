@@ -37,6 +37,23 @@ public final class TarReader {
         return try entry(header, records)
     }
 
+    /// After a gap in the source: moves on to the next entry. False if the source ends before one.
+    func resynchronize() throws -> Bool {
+        var (window, rest): (Bytes, Bytes?) = ([], Bytes(buffer))
+        (unread, padding, buffer) = (0, 0, [])
+        while let piece = try rest.take() ?? source() {
+            window = window.suffix(TarFormat.blockBytes - 1) + piece
+            for start in 0..<max(0, window.count - TarFormat.blockBytes + 1)
+            where window[start + TarFormat.flag] == TarFormat.extendedFlag
+                && window[(start + TarFormat.magic.lowerBound)...].starts(with: TarFormat.magicText)
+            {
+                buffer = window[start...]
+                return true
+            }
+        }
+        return false
+    }
+
     private func entry(_ header: Bytes, _ records: [Bytes: Bytes]) throws -> ArchiveEntry {
         func record(_ key: String) -> Bytes? { records[Bytes(key.utf8)] }
         func text(_ field: Range<Int>) -> Bytes { Bytes(header[field].prefix { $0 != 0 }) }

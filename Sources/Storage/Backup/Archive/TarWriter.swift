@@ -70,7 +70,9 @@ public final class TarWriter {
         Self.set(TarFormat.modified, to: entry.modifiedSeconds, in: &header)
         Self.set(TarFormat.major, to: Int64(martlet_device_major(entry.device)), in: &header)
         Self.set(TarFormat.minor, to: Int64(martlet_device_minor(entry.device)), in: &header)
-        for attribute in entry.attributes {
+        // In one order, so that equal trees give equal archives.
+        for attribute in entry.attributes.sorted(by: { $0.name.lexicographicallyPrecedes($1.name) })
+        {
             let name: Bytes = attribute.name.replacing([0x25], with: Bytes("%25".utf8))
                 .replacing([0x3d], with: Bytes("%3D".utf8))
             add(TarFormat.attributePrefix + name, attribute.value)

@@ -93,7 +93,11 @@ public struct TreeUnpacker {
         try move(to: names.dropLast())
         let name: Bytes = names[names.count - 1]
         switch entry.kind {
-        case .file: try write(entry, as: name)
+        case .file:
+            do { try write(entry, as: name) } catch is BackupFile.Gap {
+                // A `TarSalvage` names it. Half a file must not pass for a whole one.
+                unsafe unlinkat(cursor.current.number, name.cString, 0)
+            }
         case .hardLink: try link(entry, as: name)
         default: try makeSpecial(entry, as: name)
         }

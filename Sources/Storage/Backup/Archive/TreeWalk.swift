@@ -163,12 +163,7 @@ struct EntryBuilder {
         entry.size = Int64(status.st_size)
         entry.extents = try file.extents(within: entry.size)
         var pieces = Pieces(entry.extents)
-        entry.content = {
-            guard let range: Range<Int64> = pieces.next() else { return nil }
-            var piece = Bytes(zeros: range.count)
-            try file.read(range.count, at: range.lowerBound, into: &piece)
-            return piece
-        }
+        entry.content = { try pieces.read(from: file) }
         return entry
     }
 }
@@ -180,6 +175,13 @@ struct Pieces {
     private var extents: [Range<Int64>]
 
     init(_ extents: [Range<Int64>]) { self.extents = extents.filter { !$0.isEmpty }.reversed() }
+
+    mutating func read(from file: Descriptor) throws(FileError) -> Bytes? {
+        guard let range: Range<Int64> = next() else { return nil }
+        var piece = Bytes(zeros: range.count)
+        try file.read(range.count, at: range.lowerBound, into: &piece)
+        return piece
+    }
 
     mutating func next(bytesMax: Int = Pieces.bytesMax) -> Range<Int64>? {
         guard let extent: Range<Int64> = extents.popLast() else { return nil }

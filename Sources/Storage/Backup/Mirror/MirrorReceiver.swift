@@ -5,13 +5,14 @@ import Host
 /// Applies the passes of a `MirrorSender`. Contents gather in a flat pool, and the last pass makes
 /// the tree of them. It writes nowhere else, whatever the sender says. All calls block.
 package final class MirrorReceiver {
-    private let pool: Descriptor
-    private let digest: MirrorSender.Digest
+    let pool: Descriptor
+    /// Nil reads nothing back.
+    private let digest: MirrorSender.Digest?
     private var current: (header: MirrorRecord.File, file: Descriptor)?
     private var block: Bytes = []
 
     /// - Parameter pool: an empty folder, which the caller removes afterwards.
-    package init(pool: String, digest: @escaping MirrorSender.Digest) throws {
+    package init(pool: String, digest: MirrorSender.Digest?) throws {
         (self.pool, self.digest) = (try Descriptor(folder: pool), digest)
     }
 
@@ -31,7 +32,8 @@ package final class MirrorReceiver {
         }
     }
 
-    private func apply(_ record: MirrorRecord) throws -> ArchiveEntry? {
+    /// Returns the record's entry, if it has one.
+    func apply(_ record: MirrorRecord) throws -> ArchiveEntry? {
         switch record {
         case .file(let header):
             try Self.requirePlain([header.copy[...]])
@@ -44,6 +46,7 @@ package final class MirrorReceiver {
             }
             let count = Int(min(MirrorRecord.blockBytes, header.size - offset))
             try file.write(data.prefix(count), at: offset)
+            guard let digest else { return nil }
             if block.count != count { block = Bytes(zeros: count) }
             try file.read(count, at: offset, into: &block)
             guard try digest(block) == sum else {

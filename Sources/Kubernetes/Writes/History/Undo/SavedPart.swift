@@ -57,6 +57,13 @@ struct SavedPart {
         }
     }
 
+    /// Whether a saved object is restored. Beside a claim, so are the others that get a volume.
+    func takes(_ saved: Object) -> Bool {
+        restore.takes(saved)
+            || !restore.isCopy && saved.kind == .persistentVolumeClaim
+                && saved.namespace == restore.source.home && volumes[saved.name] != nil
+    }
+
     /// `NAMESPACE` or `NAMESPACE/CLAIM`.
     private static func name(_ json: JSON?) -> ObjectName? {
         let parts: [String] = json?.stringValue?.split(separator: "/").map(String.init) ?? []

@@ -11,7 +11,7 @@ extension StateReader {
         let restore: PartRestore = part.restore
         rewind.allowsMissingData = try request.query.flag("withoutVolumes")
         try await requirePlace(for: restore)
-        var taken: [Object] = part.objects.filter(restore.takes)
+        var taken: [Object] = part.objects.filter(part.takes)
         if restore.isCopy, taken.contains(where: { HelmRecord($0) != nil }) {
             taken.removeAll { HelmRecord($0) != nil }
             omissions.append("Helm's records are left out: they name the original's objects")
@@ -33,6 +33,14 @@ extension StateReader {
         let releases: Set<String> = Set(then.compactMap { HelmRecord($0)?.release })
         for name in names where takes(name) {
             let (then, now) = (saved?[name], try await object(name, at: past.newest))
+            if let then, let now, now.kind.custom != nil, then.status != now.status,
+                !part.volumes.isEmpty
+            {
+                notes.append(
+                    "\(name) keeps its present status while the volumes go back; if that status"
+                        + " describes"
+                        + " their data, delete it first, and it returns as it was saved")
+            }
             var subject: Subject = restore.subject(name, then: then, now: now, at: past.newest)
             guard subject.mayNeedRewind || rewind.newVolumes[name] != nil else { continue }
             if let now, !subject.edits.isEmpty {
@@ -95,7 +103,7 @@ extension StateReader {
         for (name, volume) in part.volumes.sorted(by: { $0.key < $1.key }) {
             let source = ObjectName(
                 .persistentVolumeClaim, namespace: part.restore.source.home, name: name)
-            guard let claim: Object = saved?[source], part.restore.takes(claim) else {
+            guard let claim: Object = saved?[source], part.takes(claim) else {
                 throw .badRequest("the part lacks \(source)")
             }
             let target = ObjectName(part.restore.renamed(claim))

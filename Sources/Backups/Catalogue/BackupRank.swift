@@ -1,6 +1,4 @@
-import Backup
 package import Basics
-import Settings
 
 /// What decides which of two backups is the newer one. A clock can be wrong, so it comes last.
 ///
@@ -8,27 +6,23 @@ import Settings
 /// later billion of revisions than any backup that it can see.
 package struct BackupRank: Sendable, Hashable {
     /// A restore raises the revision by a multiple of this.
-    static let lineRevisions: Int64 = 1_000_000_000
+    package static let lineRevisions: Int64 = 1_000_000_000
 
-    let line: String
+    package let line: String
     /// Nil if only a name of release 0.4 or earlier is known. Such backups come first in a line.
     package var revision: Int64?
-    let time: WallTime
+    package let time: WallTime
 
     package init(line: String, revision: Int64?, time: WallTime) {
         (self.line, self.revision, self.time) = (line, revision, time)
     }
 
-    init(_ header: BackupFile.Header) {
-        self.init(
-            line: Self.line(of: header.clusterID), revision: header.revision,
-            time: WallTime(milliseconds: header.createdMilliseconds))
+    /// The name of the line of the store with this id.
+    package static func line(of clusterID: UInt64) -> String {
+        String(String(clusterID | 1 << 63, radix: 16).suffix(8))
     }
 
-    /// The name of the line of the store with this id.
-    static func line(of clusterID: UInt64) -> String { String(hexadecimal(clusterID).suffix(8)) }
-
-    var billion: Int64 { (revision ?? 0) / Self.lineRevisions }
+    package var billion: Int64 { (revision ?? 0) / Self.lineRevisions }
     var inLine: (Int64, WallTime) { (revision ?? 0, time) }
 
     /// Sorts by line, and then by revision. Lines that end in the same billion were begun without

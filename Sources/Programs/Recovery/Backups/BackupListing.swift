@@ -1,5 +1,6 @@
 import Backup
 import Basics
+package import Catalogue
 import Glibc
 import Host
 import Joining
@@ -8,8 +9,9 @@ package import Settings
 package import Store
 import Supervisor
 
-/// The backups that a server knows of. Joined servers publish theirs in the store.
-package enum BackupCatalog {
+/// The rows of `martlet backup list`. Servers publish theirs in the store, with what their
+/// catalogues say of each.
+package enum BackupListing {
     package struct Entry: Codable, Sendable, Hashable {
         package var server: String
         /// `backup`, `backup+volumes`, `repository`, `snapshot` or `unreadable`.
@@ -24,8 +26,19 @@ package enum BackupCatalog {
         package var claims: BackupContents.Summary?
         /// As in `BackupRank`. Nil without a header, and from a server of release 0.4.
         var line: String?
-        /// In a repository: the volumes of which no later backup there has a good copy.
+        /// The volumes of which no later backup at its destination has a good copy.
         var lastGoodCopies: Set<VolumePlace>?
+        /// By the names of those volumes, the second that each copy shows. Nil up to release 0.5.
+        var instants: [String: Int64]?
+        /// What a verification has found.
+        package var damage: Damage?
+
+        package var isComplete: Bool {
+            kind != unreadable && damage == nil && claims?.isComplete != false
+        }
+
+        /// For the column of the claims.
+        package var claimsText: String? { damage == nil ? claims?.text : "damaged" }
 
         var rank: BackupRank {
             let name: BackupName? = location.split { "/:".contains($0) }.last.flatMap {
@@ -39,8 +52,6 @@ package enum BackupCatalog {
 
     /// The kind of a file whose header or list cannot be read.
     package static let unreadable: String = "unreadable"
-    /// Ends the series of backups that hold volumes.
-    package static let volumesMark: String = "-volumes"
     /// Lists the files of `martlet backup save`, which may be anywhere.
     static let savedName: String = "saved-backups.json"
     static let entriesMax: Int = 200
@@ -75,22 +86,76 @@ package enum BackupCatalog {
         let paths: [String] = Set(scheduled + saved(directory)).sorted()
         let index = BackupIndex(directory)
         try index.forget(allBut: paths.compactMap { try? BackupReader($0).header })
-        return paths.compactMap { entry($0, server: server, index) }
+        let entries = paths.compactMap { entry($0, server: server, index) }
+        return marking(entries, by: try catalogue(of: entries, in: directory))
     }
 
-    package static func remote(
-        _ remote: BackupRemote, _ names: [String], server: String, local: [Entry]
-    ) -> [Entry] {
-        names.compactMap { text in
-            BackupName(text).map { name in
-                Entry(
-                    server: server,
-                    kind: name.series.hasSuffix(volumesMark) ? "backup+volumes" : "backup",
-                    created: name.time.rfc3339, revision: name.revision,
-                    location: remote.appending(text).description,
-                    claims: local.first { $0.location.hasSuffix("/" + name.text) }?.claims)
+    /// That of this host's backup files, the scheduled ones and the saved ones.
+    static func catalogue(of entries: [Entry], in directory: DataDirectory) throws -> Catalogue {
+        let folder = try BackupSettings.read(directory).folder(in: directory)
+        let items: [CatalogueItem] = oldestFirst(entries).compactMap { entry in
+            guard
+                entry.claims != nil
+                    || entry.kind == unreadable && !entry.location.hasSuffix(".snapshot")
+            else { return nil }
+            let name = BackupName(
+                time: entry.rank.time, series: entry.kind, revision: entry.revision)
+            return BackupIndex(directory).item(entry.location, named: name, folder: folder)
+        }
+        // `martlet status` reports a journal that cannot be read.
+        return Catalogue(
+            oldestFirst: items, (try? BackupJournal.read(directory).folder) ?? Findings())
+    }
+
+    /// Adds the catalogue's verdicts to the entries of its backups.
+    static func marking(_ entries: [Entry], by catalogue: Catalogue) -> [Entry] {
+        var (entries, seen) = (entries, Set<VolumePlace>())
+        let rows = Dictionary(entries.enumerated().map { ($1.location, $0) }) { $1 }
+        for item in catalogue.items.reversed() {
+            guard let row = rows[item.location] else { continue }
+            (entries[row].lastGoodCopies, entries[row].instants) = ([], [:])
+            entries[row].damage = catalogue.findings.damaged[item.id]
+            for copy in catalogue.copies(in: item) where copy.verdict == .good {
+                guard let place = copy.record.place, seen.insert(place).inserted else { continue }
+                entries[row].lastGoodCopies?.insert(place)
+                entries[row].instants?[place.name] = copy.instant.seconds
             }
         }
+        return entries
+    }
+
+    /// This host's files as they are now, and the other backups as they were published. Blocks.
+    package static func all(_ directory: DataDirectory, published: [Entry]) throws -> [Entry] {
+        let own = try local(directory)
+        let (server, places) = (
+            try HostSettings.read(directory)?.identity.name ?? "local", Set(own.map(\.location))
+        )
+        var others = published.filter {
+            $0.server != server
+                || !places.contains($0.location)
+                    && (!$0.kind.hasPrefix("backup") || !$0.location.hasPrefix("/"))
+        }
+        for found in (try? BackupJournal.read(directory).pending) ?? []
+        where found.reading.fault != nil {
+            for row in others.indices where others[row].location.hasPrefix(found.location + "#") {
+                others[row].lastGoodCopies = []
+                others[row].damage =
+                    found.reading.damaged[String(others[row].location.suffix(8))]
+                    ?? others[row].damage
+            }
+        }
+        return own + others
+    }
+
+    static func entries(ofRemote catalogue: Catalogue, server: String) -> [Entry] {
+        let entries = catalogue.items.map {
+            Entry(
+                server: server,
+                kind: $0.series.hasSuffix(BackupName.volumesMark) ? "backup+volumes" : "backup",
+                created: $0.made.rfc3339, revision: $0.revision, location: $0.location,
+                claims: $0.contents?.summary)
+        }
+        return marking(entries, by: catalogue)
     }
 
     /// Remembers a file for `local`.
@@ -99,6 +164,9 @@ package enum BackupCatalog {
         let paths: [String] = saved(directory).filter { $0 != file && Files.exists($0) } + [file]
         let bytes: Bytes = try JoinCoding.encode(Array(paths.suffix(entriesMax)))
         try Files.save("\(directory.path)/\(savedName)", bytes, mode: 0o600)
+        let id = BackupIndex.id(
+            of: file, folder: try BackupSettings.read(directory).folder(in: directory))
+        try BackupJournal.update(directory) { $0.folder.forget { $0 == id } }
     }
 
     package static func publish(_ entries: [Entry], of server: String, in store: any Store)

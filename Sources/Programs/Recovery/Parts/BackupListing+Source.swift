@@ -1,7 +1,7 @@
 import Host
 package import Settings
 
-extension BackupCatalog {
+extension BackupListing {
     /// Where a part comes from if the command names no source: the cluster's repository, the folder
     /// of this server's newest backup with volumes, or the cluster's remote. Blocks.
     package static func usualSource(_ directory: DataDirectory) throws -> String {

@@ -2,6 +2,9 @@ package import Basics
 
 /// The file name of a scheduled backup: `20261122T204739Z-SERVER-LINE.rREVISION[-MARK].backup`.
 package struct BackupName: Sendable, Hashable {
+    /// Ends the series of backups that hold volumes.
+    package static let volumesMark: String = "-volumes"
+
     package let time: WallTime
     /// Tells whose it is. Retention counts within one series and never touches another.
     package let series: String
@@ -42,9 +45,9 @@ package struct BackupName: Sendable, Hashable {
             + "-\(stem)\(revision.map { ".r\($0)" } ?? "")\(mark).backup"
     }
 
-    var server: String { words.dropLast().joined(separator: "-") }
-    var mayHoldVolumes: Bool { !Self.split(series).mark.isEmpty }
-    var rank: BackupRank {
+    package var server: String { words.dropLast().joined(separator: "-") }
+    package var mayHoldVolumes: Bool { !Self.split(series).mark.isEmpty }
+    package var rank: BackupRank {
         BackupRank(line: words.suffix(1).joined(), revision: revision, time: time)
     }
 
@@ -54,30 +57,8 @@ package struct BackupName: Sendable, Hashable {
 
     private static func split(_ series: String) -> (stem: Substring, mark: String) {
         let mark: String =
-            [BackupCatalog.volumesMark, "-manual"].first(where: series.hasSuffix) ?? ""
+            [volumesMark, "-manual"].first(where: series.hasSuffix) ?? ""
         return (series.dropLast(mark.count), mark)
     }
 
-    /// Sorts the names of one line. Of two with one revision, that from the future is the older:
-    /// it was made before the clock was set back.
-    package static func oldestFirst(_ names: [BackupName], now: WallTime) -> [BackupName] {
-        func order(_ name: BackupName) -> (Int64, Int, WallTime) {
-            (name.revision ?? 0, name.time <= now ? 1 : 0, name.time)
-        }
-        return names.sorted { order($0) < order($1) }
-    }
-
-    /// The names to delete so that `count` of the series of `newest` stay. `newest` is the one that
-    /// was made last, and always stays. The oldest come first.
-    package static func superfluous(
-        _ names: [String], newest: BackupName, keeping count: Int
-    ) -> [String] {
-        let others: [(text: String, rank: BackupRank)] = names.compactMap { text in
-            guard let name = BackupName(text), name.series == newest.series, name != newest else {
-                return nil
-            }
-            return (text, name.rank)
-        }
-        return BackupRank.oldestFirst(others, by: \.rank).dropLast(max(1, count) - 1).map(\.text)
-    }
 }

@@ -1,0 +1,126 @@
+package import Basics
+package import Catalogue
+
+/// How one destination fares. Healthy means that its newest backup has a good copy of each claim,
+/// and that no damage is known.
+package struct BackupHealth: Sendable {
+    /// The backup that is judged.
+    package let newest: CatalogueItem?
+    /// Each with its remedy.
+    package var problems: [String] = []
+    /// What is worth knowing, and is no fault.
+    package var notes: [String] = []
+
+    package var isHealthy: Bool { problems.isEmpty }
+
+    /// - Parameter claims: the subjects that should have a copy now; nil if they are not known.
+    package init(_ policy: BackupPolicy, _ catalogue: Catalogue, claims: Set<String>? = nil) {
+        // A backup without volumes does not make up for a scheduled one that lacks some.
+        let full = catalogue.items.last { policy.mode != .omitted && $0.contents?.mode != .omitted }
+        newest = full ?? catalogue.items.last
+        if let newest { judge(newest, in: catalogue, policy, claims: claims) }
+        let broken = catalogue.items.filter { catalogue.findings.damaged[$0.id] != nil }
+        if let fault = catalogue.findings.fault {
+            problems += [fault, Self.remedy(for: catalogue.findings)]
+        } else {
+            problems += broken.map {
+                "\($0.location) failed its verification"
+                    + " (\(catalogue.damage(of: $0)?.reason ?? "")); check that storage, and"
+                    + " delete the backup"
+            }
+            if let healed = catalogue.findings.healed, let newest,
+                newest.time - healed < 30 * 86_400
+            {
+                notes.append(
+                    "damage was repaired at \(WallTime(seconds: healed).rfc3339), so check that"
+                        + " storage"
+                )
+            }
+        }
+    }
+
+    /// Adds a problem if the schedule has fallen behind.
+    ///
+    /// - Parameter durationSeconds: how long the last backup took.
+    package mutating func requireCurrent(
+        _ policy: BackupPolicy, durationSeconds: UInt64, now: WallTime
+    ) {
+        guard let newest, policy.everySeconds > 0,
+            (now.seconds - newest.time).magnitude / 2
+                > policy.everySeconds.saturatingAdd(durationSeconds).saturatingAdd(30)
+        else { return }
+        problems.append(
+            newest.made < now
+                ? "the next backup is overdue"
+                : "the newest backup is dated in the future, so check the clocks")
+    }
+
+    private mutating func judge(
+        _ newest: CatalogueItem, in catalogue: Catalogue, _ policy: BackupPolicy,
+        claims: Set<String>?
+    ) {
+        if newest.damage != nil {
+            problems.append("\(newest.location) cannot be read; `martlet backup verify` says why")
+        }
+        let copies = catalogue.copies(in: newest)
+        let short = copies.filter { $0.fallsShort && claims?.contains($0.subject) != false }
+        let good =
+            short.isEmpty ? [] : catalogue.lastCopies.map(\.copy).filter { $0.verdict == .good }
+        for copy in short {
+            let last = good.first { $0.subject == copy.subject }
+            let state =
+                last.map { "its last good copy is of \($0.instant.rfc3339)" }
+                ?? "it has no good copy"
+            problems.append(
+                "\(copy.line) (\(state);"
+                    + " \(Self.remedy(for: copy, policy, mode: newest.contents?.mode)))"
+            )
+        }
+        if !short.isEmpty {
+            notes.append(
+                "a claim that needs no backup takes the annotation"
+                    + " \(BackupContents.exclusionKey)=true"
+            )
+        }
+        let listed = copies.filter { $0.verdict != .empty }.map(\.subject)
+        if policy.mode != .omitted, let new = claims?.subtracting(listed).sorted(), !new.isEmpty {
+            notes.append(
+                "not in a backup yet: \(new.joined(separator: ", ")) (`martlet backup now` takes"
+                    + " one)"
+            )
+        }
+    }
+
+    private static func remedy(for copy: ClaimCopy, _ policy: BackupPolicy, mode: VolumeMode?)
+        -> String
+    {
+        let again = policy.mode == .omitted ? "save a backup again" : "run `martlet backup now`"
+        switch (copy.verdict, copy.record.outcome.state) {
+        case (.damaged, _): return again
+        case (.missing, _): return "see to its node and to the room for backups, and \(again)"
+        case (_, .changed) where policy.mode == .live:
+            return "run `martlet config set backup-consistent true`"
+        case (_, .changed) where mode == .live: return again
+        case (_, .changed):
+            return "give its node reflinks or room for a second copy, or raise the pod's"
+                + " martlet.io/backup-pause, and \(again)"
+        default: return "correct that, and \(again)"
+        }
+    }
+
+    private static func remedy(for findings: Findings) -> String {
+        let broken = findings.damaged.keys.sorted()
+        if findings.needsRepair {
+            return "a repair comes before the next backup, which `martlet backup now` starts"
+        }
+        guard findings.packs.isEmpty, !broken.isEmpty else {
+            return
+                "repair it with restic 0.17 or later and run `martlet backup verify`, or set"
+                + " another backup-repository"
+        }
+        return
+            "if the next backup does not heal them, `martlet backup extract` salvages the"
+            + " damaged backups,"
+            + " and `restic forget \(broken.joined(separator: " "))` gives them up"
+    }
+}

@@ -1,0 +1,241 @@
+package import Basics
+package import Catalogue
+
+/// One piece of work at a destination.
+package enum BackupAction: Sendable, Hashable {
+    /// Each has its own failure, and pauses after one without holding up the others.
+    package enum Step: Sendable, Hashable, CaseIterable {
+        case repair, save, drop, verify, prune
+    }
+
+    /// Reads a whole repository, and takes its damaged data out of use.
+    case repair
+    case save
+    /// Copies the folder's backup with this id to the remote.
+    case upload(String)
+    /// Deletes these backups, and what unfinished ones have left.
+    case drop([String])
+    case verify(Reading.Scope)
+    /// Frees a repository's unused data.
+    case prune
+
+    package var step: Step {
+        switch self {
+        case .repair: .repair
+        case .save, .upload: .save
+        case .drop: .drop
+        case .verify: .verify
+        case .prune: .prune
+        }
+    }
+}
+
+/// What a server sees beside the catalogue.
+package struct BackupSituation: Sendable {
+    package var now: WallTime
+    /// Seconds on a clock that never steps.
+    package var uptime: UInt64
+    /// Those of the nodes with a missing volume that are Ready.
+    package var readyNodes: Set<String> = []
+    /// Whether the newest backup has CAs that the cluster no longer signs with.
+    package var isOutdated: Bool = false
+    /// For a remote: the catalogue of the folder.
+    package var folder: Catalogue = Catalogue()
+    /// For a repository: whether its last writer is another server that is still a member.
+    package var hasOtherWriter: Bool = false
+    /// For a repository: whether a server has failed to write it since its last backup.
+    package var hasFailedWriter: Bool = false
+
+    package init(now: WallTime, uptime: UInt64) { (self.now, self.uptime) = (now, uptime) }
+}
+
+/// Decides what one server does next at one destination. It does no IO and reads no clock.
+///
+/// What it remembers only spaces the work out. A new planner, as after a restart, loses no backup.
+package struct BackupPlanner: Sendable {
+    private static let day: Int64 = 86_400
+    /// How long the other servers leave a due backup to the repository's last writer.
+    private static let graceSeconds: UInt64 = 10
+    private static let firstRetrySeconds: Int64 = 15
+
+    package private(set) var policy: BackupPolicy
+    /// By step: why it last failed, and the uptime from which it is tried again.
+    package private(set) var failures: [BackupAction.Step: (message: String, retry: UInt64)] = [:]
+    /// The steps that are due whatever the catalogue says.
+    private var owed: Set<BackupAction.Step> = []
+    private var hasNewSettings: Bool = false
+    /// The newest backup, the uptime at which it was first seen, and that at which the next fell
+    /// due.
+    private var newest: (id: String?, seen: UInt64, due: UInt64?) = (nil, 0, nil)
+    /// The claims that it falls short of, and how many backups before it fell short of the same.
+    private var lacking: (subjects: [String], repeats: Int) = ([], 0)
+    /// Incomplete backups that a retry has replaced, and the one that the next backup would
+    /// replace.
+    private var retried: Set<String> = []
+    private var retrying: String?
+
+    package init(_ policy: BackupPolicy) { self.policy = policy }
+
+    /// After a change of the settings, failed steps are tried again at once. A repository also gets
+    /// a backup, which shows whether the settings work.
+    package mutating func adopt(_ policy: BackupPolicy) {
+        (self.policy, hasNewSettings) = (policy, policy.kind == .repository)
+        failures = failures.mapValues { ($0.message, 0) }
+    }
+
+    /// Makes a backup due at once, and ends the pauses after failures.
+    package mutating func request() {
+        owed.insert(.save)
+        failures = failures.mapValues { ($0.message, 0) }
+    }
+
+    /// The work that is due, the most urgent first. Do one, `note` its result, and ask again.
+    package mutating func decide(_ catalogue: Catalogue, _ situation: BackupSituation)
+        -> [BackupAction]
+    {
+        observe(catalogue, uptime: situation.uptime)
+        let findings = catalogue.findings
+        let isInCharge = policy.everySeconds > 0 && !situation.hasOtherWriter
+        let saves = saves(catalogue, situation)
+        var actions: [BackupAction] =
+            findings.needsRepair && (isInCharge || !saves.isEmpty) ? [.repair] : []
+        actions += saves
+        if owed.contains(.drop) {
+            actions.append(.drop(policy.superfluous(in: catalogue, retried: retried)))
+        }
+        if isInCharge || owed.contains(.drop) || owed.contains(.verify),
+            let scope = verification(catalogue, now: situation.now.seconds)
+        {
+            actions.append(.verify(scope))
+        } else {
+            owed.remove(.verify)
+        }
+        if owed.contains(.prune), findings.fault == nil { actions.append(.prune) }
+        failures = failures.filter { step, _ in actions.contains { $0.step == step } }
+        return actions.filter { failures[$0.step]?.retry ?? 0 <= situation.uptime }
+    }
+
+    /// Takes the result of an action.
+    ///
+    /// - Parameter isFull: whether it failed for lack of room.
+    package mutating func note(
+        _ action: BackupAction, failure: String?, isFull: Bool = false, uptime: UInt64
+    ) {
+        let isShared = policy.kind == .repository
+        if action.step == .save {
+            hasNewSettings = false
+            if failure == nil || isFull { owed.insert(.drop) }
+            if failure == nil { owed.insert(.verify) }
+            if isShared, isFull { owed.insert(.prune) }
+        }
+        guard let failure else {
+            failures[action.step] = nil
+            if action == .save, let retrying { retried.insert(retrying) }
+            if action.step != .save || action == .save { owed.remove(action.step) }
+            if case .verify(.slice) = action { owed.insert(.prune) }
+            // The data that a repair has taken out returns with the next backup.
+            if action == .repair { owed.insert(.save) }
+            return
+        }
+        if action.step == .save, policy.everySeconds == 0 { owed.remove(.save) }
+        // In a repository, the pause is long enough for another server to step in.
+        let usual = policy.everySeconds == 0 ? 300 : min(policy.everySeconds, 300)
+        failures[action.step] = (failure, uptime + max(usual, isShared ? 2 * Self.graceSeconds : 1))
+    }
+
+    private mutating func observe(_ catalogue: Catalogue, uptime: UInt64) {
+        guard catalogue.items.last?.id != newest.id else { return }
+        newest = (catalogue.items.last?.id, uptime, nil)
+        let subjects =
+            catalogue.items.last.map(catalogue.copies)?.filter(\.fallsShort).map(\.subject) ?? []
+        lacking = (subjects, subjects == lacking.subjects ? lacking.repeats + 1 : 0)
+        retried.formIntersection(catalogue.items.map(\.id))
+    }
+
+    private mutating func saves(_ catalogue: Catalogue, _ situation: BackupSituation)
+        -> [BackupAction]
+    {
+        retrying = nil
+        guard policy.everySeconds > 0 || owed.contains(.save) else { return [] }
+        guard policy.kind == .remote else {
+            return owed.contains(.save) || isSaveDue(catalogue, situation) ? [.save] : []
+        }
+        // The remote may have been down when the last copy of a claim was made.
+        let folder = situation.folder
+        let present = Set(catalogue.items.filter { catalogue.damage(of: $0) == nil }.map(\.id))
+        let needed =
+            folder.items.last?.contents?.mode == .omitted
+            ? Set(folder.items.suffix(1).map(\.id)) : folder.indispensable
+        let absent = folder.items.reversed().filter {
+            needed.contains($0.id) && !present.contains($0.id) && folder.damage(of: $0) == nil
+        }
+        if absent.isEmpty { owed.remove(.save) }
+        // What a retry has replaced in the folder does not count here either.
+        let kept = Set(folder.items.map(\.id))
+        retried = Set(
+            catalogue.items.filter { !kept.contains($0.id) && $0.contents?.isComplete == false }
+                .map(\.id))
+        return absent.map { .upload($0.id) }
+    }
+
+    private mutating func isSaveDue(_ catalogue: Catalogue, _ situation: BackupSituation) -> Bool {
+        guard let last = catalogue.items.last else { return true }
+        let age = situation.now.seconds - last.time
+        let short = catalogue.copies(in: last).filter(\.fallsShort)
+        let isTorn =
+            policy.mode == .consistent && short.contains { $0.record.outcome.state == .changed }
+        // A server of release 0.5 pauses no writer unless it is told to.
+        if isTorn, last.contents?.mode == .live { return true }
+        // A backup from the future, after the clock was set back, does not hold up the next.
+        let isDue = age < 0 || age >= policy.everySeconds || situation.hasFailedWriter
+        guard !situation.hasOtherWriter else {
+            hasNewSettings = false
+            newest.due = isDue ? newest.due ?? situation.uptime : nil
+            // Servers whose clocks differ would otherwise take turns without a pause.
+            let isRested = newest.seen + min(policy.everySeconds, 600) <= situation.uptime
+            guard let since = newest.due, isRested || situation.hasFailedWriter else {
+                return false
+            }
+            return since + Self.graceSeconds <= situation.uptime
+        }
+        if isDue || hasNewSettings || situation.isOutdated { return true }
+        if catalogue.damage(of: last) != nil {
+            return catalogue.findings.fault == nil && age >= Self.firstRetrySeconds
+        }
+        // The wait doubles with each retry that gains nothing. Writers pause in vain only once
+        // more.
+        guard age >= Self.firstRetrySeconds << min(lacking.repeats, 20) else { return false }
+        let nodes = short.filter { $0.verdict == .missing }.compactMap(\.record.place?.node)
+        guard isTorn && lacking.repeats == 0 || !situation.readyNodes.isDisjoint(with: nodes) else {
+            return false
+        }
+        retrying = last.id
+        return true
+    }
+
+    /// One part a day, the one that has waited longest, and at once any that has waited four weeks.
+    private func verification(_ catalogue: Catalogue, now: Int64) -> Reading.Scope? {
+        let findings = catalogue.findings
+        guard !findings.needsRepair, !catalogue.items.isEmpty else { return nil }
+        if findings.fault != nil,
+            catalogue.items.contains(where: { !findings.surveyed.contains($0.id) })
+        {
+            return .structure
+        }
+        // A time far in the future tells nothing. The clocks of servers may differ by a little.
+        func age(_ time: Int64) -> Int64 { time > now + Self.day ? .max : now - time }
+        let parts: [(scope: Reading.Scope, age: Int64)] =
+            policy.kind == .repository
+            ? (0..<Findings.sliceCount).map {
+                (.slice($0), age(findings.slices[$0] ?? (findings.firstRead ?? now) - Self.day))
+            }
+            : catalogue.items.filter(\.isVerifiable).map {
+                (.backup($0.id), age(findings.reads[$0.id] ?? $0.time))
+            }
+        guard let oldest = parts.max(by: { $0.age < $1.age }), oldest.age >= Self.day else {
+            return nil
+        }
+        let isDaily = findings.lastRead.map(age) ?? .max >= Self.day
+        return isDaily || oldest.age >= Int64(Findings.sliceCount) * Self.day ? oldest.scope : nil
+    }
+}

@@ -1,0 +1,66 @@
+package import Catalogue
+
+/// What the settings ask of one destination.
+package struct BackupPolicy: Sendable, Hashable {
+    package enum Kind: Sendable, Hashable, CaseIterable {
+        /// One server's backup files.
+        case folder
+        /// Encrypted copies of those files.
+        case remote
+        /// The cluster's restic repository, which the servers write in turns.
+        case repository
+    }
+
+    package let kind: Kind
+    /// 0 takes backups only on request.
+    package var everySeconds: UInt64
+    /// So many of the newest stay in any case.
+    package var keep: Int = 10
+    /// How far back a repository's backups reach; 0 keeps all.
+    package var reachSeconds: UInt64 = 56 * 86_400
+    package var mode: VolumeMode
+
+    package init(_ kind: Kind, everySeconds: UInt64? = nil, mode: VolumeMode) {
+        (self.kind, self.mode) = (kind, mode)
+        self.everySeconds = everySeconds ?? (kind == .repository ? 3_600 : 6 * 3_600)
+    }
+}
+
+extension BackupPolicy {
+    /// Each period with the most of them that a repository keeps.
+    private static let periods: [(seconds: UInt64, countMax: UInt64)] = [
+        (3_600, 24), (86_400, 14), (7 * 86_400, .max),
+    ]
+
+    /// The ids of the backups to drop, oldest first. None is `Catalogue.indispensable`, and a
+    /// damaged repository loses none.
+    ///
+    /// - Parameter retried: incomplete backups that a retry has replaced. They do not count.
+    package func superfluous(in catalogue: Catalogue, retried: Set<String> = []) -> [String] {
+        guard catalogue.findings.fault == nil, let newest = catalogue.items.last,
+            kind != .repository || reachSeconds > 0
+        else { return [] }
+        // Files without volumes must not push out those with volumes.
+        let series = catalogue.items.filter { kind == .repository || $0.series == newest.series }
+        let counted = series.filter { !retried.contains($0.id) }
+        var kept = catalogue.indispensable.union(counted.suffix(max(1, keep)).map(\.id))
+        if kind == .repository { kept.formUnion(firstOfPeriods(counted, catalogue)) }
+        return series.map(\.id).filter { !kept.contains($0) }
+    }
+
+    /// The first backup of each period, and its first complete one. Only periods that have a backup
+    /// count, so neither a wrong clock nor a long pause empties a repository.
+    private func firstOfPeriods(_ items: [CatalogueItem], _ catalogue: Catalogue) -> [String] {
+        var kept: [Int] = []
+        let isComplete = items.map(catalogue.isComplete)
+        for (length, countMax) in Self.periods where length <= reachSeconds {
+            let groups = Dictionary(grouping: items.indices) { items[$0].time / Int64(length) }
+            // The current period has only begun, and does not count.
+            let count = Int(min((reachSeconds - 1) / length + 1, countMax)) + 1
+            for group in groups.values.sorted(by: { $0[0] < $1[0] }).suffix(count) {
+                kept += [group[0], group.first { isComplete[$0] } ?? group[0]]
+            }
+        }
+        return kept.map { items[$0].id }
+    }
+}

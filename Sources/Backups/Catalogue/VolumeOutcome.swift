@@ -1,0 +1,69 @@
+/// An entry of a node's `storage` folder.
+package struct VolumePlace: Codable, Sendable, Hashable {
+    package let node: String
+    package let name: String
+
+    package init(node: String, name: String) { (self.node, self.name) = (node, name) }
+}
+
+/// What a backup does with local volumes.
+package enum VolumeMode: String, Codable, Sendable {
+    case omitted
+    /// File by file, while pods write.
+    case live
+    /// Those of each pod as of one instant.
+    case consistent
+}
+
+/// What became of one volume's data.
+package struct VolumeOutcome: Codable, Sendable, Hashable {
+    package enum State: String, Codable, Sendable {
+        case saved, changed, missing
+    }
+
+    /// An agent of release 0.3 reports nothing for each volume, and errors only after the last.
+    package static let unchecked: VolumeOutcome = VolumeOutcome(
+        state: .saved, remark: "release 0.3 does not check for changes")
+
+    package var state: State
+    /// What went wrong or falls short of what was asked; always set if the data is missing.
+    package var problem: String?
+    /// What else a reader should know.
+    package var remark: String?
+    /// Set if the volume had writers and the copy is as of one instant; 0 if they were idle.
+    package var pauseMilliseconds: UInt64?
+    /// The moment that the copy shows, in microseconds since 1970. Releases up to 0.5 set neither
+    /// this nor the fields below.
+    package var instant: Int64?
+    /// The length of its archive.
+    package var bytes: UInt64?
+    /// The other volumes on its node that the same pods use.
+    package var companions: [String]?
+
+    package init(state: State, problem: String? = nil, remark: String? = nil) {
+        (self.state, self.problem, self.remark) = (state, problem, remark)
+    }
+
+    package static func missing(_ reason: String) -> VolumeOutcome {
+        VolumeOutcome(state: .missing, problem: reason)
+    }
+
+    package func adding(_ problems: [String]) -> VolumeOutcome {
+        var outcome: VolumeOutcome = self
+        let all: [String] = (problem.map { [$0] } ?? []) + problems
+        outcome.problem = all.isEmpty ? nil : all.joined(separator: "; ")
+        return outcome
+    }
+
+    /// Whether the copy was made as a restore needs it.
+    package var isSound: Bool { state == .saved && problem == nil }
+
+    package var text: String {
+        let pause: String? = pauseMilliseconds.map {
+            "as of one instant, " + ($0 == 0 ? "without a pause" : "in a pause of \($0) ms")
+        }
+        let details: [String] = [problem, remark, pause].compactMap { $0 }
+        return (state == .changed ? "changed during the copy" : state.rawValue)
+            + (details.isEmpty ? "" : ": " + details.joined(separator: "; "))
+    }
+}

@@ -1,0 +1,22 @@
+import Basics
+package import Host
+
+/// Keeps a directory in the trash while a restored server has a backup's copy of its volume. What
+/// the trash holds may be the very data that its user had replaced.
+package final class TrashVeto: Sendable {
+    /// Is told a volume's name, and blocks. It throws if the answer is not known.
+    package typealias Question = @Sendable (String) throws(FileError) -> Bool
+
+    package static let process: TrashVeto = TrashVeto()
+
+    private let question: Locked<Question?> = Locked(nil)
+
+    package func ask(_ isSuperseded: @escaping Question) {
+        question.withLock { $0 = isSuperseded }
+    }
+
+    func forbids(_ name: String) throws(FileError) -> Bool {
+        guard let isSuperseded = question.withLock({ $0 }) else { return false }
+        return try isSuperseded(name)
+    }
+}

@@ -1,0 +1,167 @@
+import Basics
+import Catalogue
+import Host
+import Settings
+
+/// The backups of one cluster in a source, opened one by one from the newest. All calls block.
+final class BackupShelf {
+    /// Whose backups it gives.
+    enum Owner {
+        /// The cluster in this data directory, and those from which it was restored.
+        case cluster(DataDirectory)
+        /// Whichever cluster has made the newest backup, leaving out these lines.
+        case newest(without: Set<String>)
+    }
+
+    private struct NoneLeft: Error {}
+
+    private let request: RestoreRequest
+    private let scratch: String
+    private let known: [String: Damage]
+    private var owner: (line: String, mark: String?)?
+    private var rest: ArraySlice<BackupCandidate> = []
+    private var listing: RepositoryListing?
+    /// The lines that were found to be the owner's, and those that were not.
+    private(set) var ownLines: Set<String> = []
+    private(set) var otherLines: Set<String> = []
+    /// Nil if the source has no backup of the owner.
+    private(set) var first: (any OpenBackup)?
+    private(set) var warnings: [String] = []
+    /// False if the source names one backup, which is then tried whatever is known of it.
+    private(set) var hasChoice: Bool = false
+
+    private var source: RestoreSource { RestoreSource(request, scratch: scratch) }
+
+    /// - Parameters:
+    ///   - listed: the backups that the cluster knows, with the damage that it has found.
+    ///   - salvages: whether a first file that is damaged is opened all the same.
+    init(
+        _ request: RestoreRequest, of owner: Owner, listed: [BackupListing.Entry], salvages: Bool,
+        scratch: String
+    ) throws {
+        (self.request, self.scratch) = (request, scratch)
+        known = listed.reduce(into: [:]) { all, entry in
+            if let damage = entry.damage { all[Self.key(entry.location)] = damage }
+        }
+        switch owner {
+        case .cluster(let directory):
+            self.owner = (try BackupMaker(directory).line, try directory.clusterMark())
+        case .newest(let lines): otherLines = lines
+        }
+        repeat {
+            do { try openFirst(salvages: salvages) } catch is NoneLeft { return }
+        } while first == nil && hasChoice
+    }
+
+    private static func key(_ location: String) -> String {
+        Files.resolved(location) ?? String(location.split(separator: "#").last ?? "")
+    }
+
+    private func openFirst(salvages: Bool) throws {
+        let folder = scratch + "/first"
+        Files.remove(folder)
+        try Files.makeDirectories(folder)
+        var source = RestoreSource(request, scratch: folder)
+        source.narrow = narrow
+        guard case .backup(let chosen) = try source.resolve(for: nil) else {
+            throw CommandError(
+                "\(request.shownSource) is neither a backup nor a folder that holds one")
+        }
+        let file: OpenBackupFile
+        do { file = try OpenBackupFile(chosen, source: request.source, scratch: folder) } catch {
+            guard salvages,
+                let opened = try? OpenBackupFile(
+                    chosen, source: request.source, scratch: folder, salvages: true)
+            else { throw error }
+            file = opened
+            warnings.append("\(error)")
+        }
+        let backup: any OpenBackup =
+            chosen.stored.map { OpenRepositoryBackup($0, file: file, scratch: folder) } ?? file
+        if owner == nil {
+            owner = (backup.line, try backup.cluster())
+            warnings += chosen.notes
+        }
+        // A renamed file does not tell its line, and would be chosen again and again.
+        if otherLines.contains(backup.line) { throw NoneLeft() }
+        guard try isOwn(backup) else { return }
+        (first, rest, listing) = (backup, chosen.others[...], chosen.stored?.listing)
+    }
+
+    private func narrow(_ all: [BackupCandidate]) throws -> [BackupCandidate] {
+        guard !all.isEmpty else { return all }
+        (hasChoice, warnings) = (true, [])
+        // A predecessor ends in an earlier billion of revisions. A cluster that was restored from
+        // the owner's backup has the owner's keys, but is none.
+        if let line = owner?.line,
+            let own = all.filter({ $0.rank.line == line }).map(\.rank.billion).max()
+        {
+            otherLines.formUnion(
+                all.filter { $0.rank.line != line && $0.rank.billion >= own }.map(\.rank.line))
+        }
+        let own = all.filter { !otherLines.contains($0.rank.line) }
+        guard !own.isEmpty else { throw NoneLeft() }
+        let lost = own.filter {
+            known[Self.key(source.location(of: $0))].map { $0.places == nil } ?? false
+        }
+        guard lost.count < own.count else { return own }
+        warnings = lost.map { "passed over \($0.name), which has failed its verification" }
+        return own.filter { !lost.contains($0) }
+    }
+
+    private func isOwn(_ backup: any OpenBackup) throws -> Bool {
+        let isOwn =
+            try ownLines.contains(backup.line) || backup.line == owner?.line
+            || backup.cluster() == owner?.mark
+        if isOwn { ownLines.insert(backup.line) } else { otherLines.insert(backup.line) }
+        return isOwn
+    }
+
+    /// What is known to be unreadable of a backup.
+    func damage(of backup: any OpenBackup) -> Damage? {
+        (hasChoice ? known[Self.key(backup.shown)] : nil)
+            ?? (backup as? OpenRepositoryBackup)?.stored.loss
+    }
+
+    /// Whether a moment is after the time that was asked for. Lists show whole seconds, and such a
+    /// time means what is listed with it.
+    func isLate(_ moment: WallTime) -> Bool {
+        guard let time: WallTime = request.time else { return false }
+        return time == WallTime(seconds: time.seconds)
+            ? time.seconds < moment.seconds : time < moment
+    }
+
+    /// The next older backup; nil after the last. One that cannot be read is an error, because an
+    /// older one must not take its place unasked.
+    func next(needsVolumes: Bool) throws -> (any OpenBackup)? {
+        while let candidate = rest.popFirst() {
+            guard !isLate(candidate.time), !needsVolumes || candidate.volumeNodes != [],
+                !otherLines.contains(candidate.rank.line)
+            else { continue }
+            let backup = try source.open(candidate, in: listing)
+            if try isOwn(backup) { return backup }
+            backup.close()
+        }
+        return nil
+    }
+
+    /// The lists of some of the older backups, ever further apart, as far as they are cheap to get.
+    func samples() -> [(contents: BackupContents, made: WallTime)] {
+        let older = rest.filter {
+            ownLines.contains($0.rank.line) && !isLate($0.time) && $0.volumeNodes != []
+        }
+        let index = request.ownDirectory.map { BackupIndex($0) }
+        let some = Set([0, 3, 15, 31, older.count - 1]).filter(older.indices.contains).sorted().map
+        { older[$0] }
+        return some.compactMap { candidate in
+            let contents: BackupContents? =
+                if let listing { try? listing.open(candidate).contents } else {
+                    (try? index?.report(of: source.location(of: candidate)).contents)
+                        ?? BackupName(candidate.name).flatMap {
+                            try? index?.contents(uploadedAs: $0)
+                        }
+                }
+            return contents.map { ($0, candidate.time) }
+        }
+    }
+}

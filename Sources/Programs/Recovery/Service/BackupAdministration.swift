@@ -1,0 +1,133 @@
+import BackupPlanner
+import Basics
+import Catalogue
+import Host
+package import Settings
+package import Store
+import Supervisor
+
+/// What the commands on a server's host ask of its backups.
+package struct BackupAdministration: Sendable {
+    package typealias Health = (isHealthy: Bool, lines: [String])
+
+    private let directory: DataDirectory
+
+    package init(_ directory: DataDirectory) { self.directory = directory }
+
+    /// Has the running server take a backup for each destination, and waits for the end. Blocks.
+    package func takeNow() throws -> (written: [String], failures: [String], problems: [String]) {
+        _ = try BackupMaker(directory)
+        let advice = "`martlet backup save` needs no server"
+        func isRunning() -> Bool { RunningSupervisor(lockPath: directory.lockPath) != nil }
+        guard isRunning() else { throw CommandError("the cluster is not running; \(advice)") }
+        // The clock keeps a number from returning after the journal was deleted.
+        let number = try BackupJournal.update(directory) {
+            $0.requested = max($0.requested.saturatingAdd(1), WallTime.now().seconds)
+        }.requested
+        do {
+            try waitUntil("no server has taken the request", seconds: 60) {
+                try BackupJournal.read(directory).accepted >= number
+            }
+        } catch {
+            throw CommandError(
+                "\(error): it has no quorum, takes no backups, or runs release 0.5; \(advice)")
+        }
+        while isRunning() {
+            let journal = try BackupJournal.read(directory)
+            let answers = [journal.filesAnswer, journal.repositoryAnswer]
+            if answers.allSatisfy({ $0.request >= number }) {
+                return (
+                    answers.flatMap(\.written), answers.flatMap(\.failures),
+                    answers.flatMap(\.problems)
+                )
+            }
+            try blockOn { try await Task.sleep(for: .milliseconds(200)) }
+        }
+        throw CommandError("the server has stopped before the backup was finished")
+    }
+
+    /// Records the verification of a file, if it is one of this host's backups. Blocks.
+    package func noteVerified(_ path: String, failure: String?) throws {
+        let (settings, real) = (try BackupSettings.read(directory), Files.resolved(path) ?? path)
+        func reading(_ id: String, _ failure: String?) -> Reading {
+            var reading = Reading(.backup(id), time: WallTime.now().seconds)
+            reading.damaged[id] = failure.map { Damage($0) }
+            return reading
+        }
+        if let entry = try BackupListing.local(directory).first(where: {
+            $0.kind != "snapshot" && Files.resolved($0.location) == real
+        }) {
+            let id = BackupIndex.id(of: entry.location, folder: settings.folder(in: directory))
+            try BackupJournal.update(directory) { $0.folder.record(reading(id, failure)) }
+        } else if real.hasSuffix(BackupRemote.suffix),
+            let name = real.pathParts.last.flatMap({ BackupName(String($0)) }),
+            let sum = try BackupIndex(directory).sum(uploadedAs: name)
+        {
+            // A wrong key is no damage.
+            let found = try Files.sha256(real) == sum ? nil : "it differs from what was sent"
+            try BackupJournal.update(directory) { $0.remote.record(reading(name.text, found)) }
+        }
+    }
+
+    /// Leaves the verification of a repository for the server, if that is the cluster's. Blocks.
+    func note(_ reading: Reading, of location: String) {
+        guard let own = try? BackupSettings.read(directory).repository,
+            RepositorySource.isSame(own, location)
+        else { return }
+        do {
+            try BackupJournal.update(directory) {
+                $0.pending = $0.pending.suffix(20) + [.init(location: own, reading: reading)]
+            }
+        } catch {
+            say("warning: the result is not recorded: \(error)", to: 2)
+        }
+    }
+
+    /// How this host's backup files and their remote copies fare; nil without any.
+    ///
+    /// - Parameter store: tells which claims there are now.
+    package func fileHealth(in store: (any Store)?) async throws -> Health? {
+        let (settings, journal, catalogue) = try await onThread {
+            (
+                try BackupSettings.read(directory), try BackupJournal.read(directory),
+                try BackupListing.catalogue(of: try BackupListing.local(directory), in: directory)
+            )
+        }
+        guard !catalogue.items.isEmpty else { return nil }
+        let claims: Set<String>? =
+            if let store { try? await ClaimInventory.owed(in: store) } else { nil }
+        var health = BackupHealth(settings.policy(.folder), catalogue, claims: claims)
+        for (id, damage) in journal.remote.damaged.sorted(by: { $0.key < $1.key }) {
+            guard let file = settings.remote?.appending(id + BackupRemote.suffix) else { continue }
+            health.problems.append(
+                "\(file) failed its verification (\(damage.reason)); delete it, and run `martlet"
+                    + " backup now`"
+            )
+        }
+        if !settings.hasVolumes, settings.repository == nil, claims?.isEmpty == false {
+            health.notes.append(
+                "scheduled backups hold no volumes until you set a backup-repository")
+        }
+        let summary = health.newest.flatMap { newest in
+            newest.contents.map { ["of \(newest.made.rfc3339), claims: \($0.summary.text)"] }
+        }
+        return (health.isHealthy, (summary ?? []) + health.problems + health.notes)
+    }
+
+    /// How the backups to the repository fare; nil if the settings name none.
+    package func repositoryHealth(_ settings: BackupSettings, in store: any Store) async throws
+        -> Health?
+    {
+        guard let location = settings.repository else { return nil }
+        // In the order in which the server gives them up, so that nothing is missed in between.
+        let pending = try await onThread { try BackupJournal.read(directory).pending }
+        let activity = try await RepositoryTurn.activity(in: store)
+        var record = try await RepositoryRecord.read(location, in: store)
+        record.take(pending)
+        var health = record.health(
+            settings.policy(.repository), claims: try await ClaimInventory.owed(in: store),
+            now: .now())
+        if let activity { health.lines.append(activity) }
+        return health
+    }
+}

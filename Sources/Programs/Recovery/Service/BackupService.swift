@@ -1,0 +1,133 @@
+import BackupPlanner
+package import Basics
+import Catalogue
+import Host
+package import Logging
+import Raft
+package import Replica
+import ReplicaCore
+package import Settings
+package import Store
+package import Supervisor
+
+/// Runs a `BackupPlanner` for each of a server's destinations.
+///
+/// Every joined server writes its own files, because each may be the one that survives. The
+/// replicas of `martlet up` share a folder, so there only the leader does.
+package final class BackupService: Sendable {
+    let directory: DataDirectory
+    let source: BackupSource
+    let log: Logger
+    let name: String
+    /// As of the last look, while this server is on duty.
+    let journal: Locked<BackupJournal> = Locked(BackupJournal())
+    /// By destination, the second at which its newest complete backup was made.
+    private let successes: Locked<[BackupPolicy.Kind: Int64]> = Locked([:])
+    private let latest: @Sendable () -> BackupSettings
+    private let link: SupervisorLink?
+    private let isJoined: Bool
+    let snapshots: SnapshotSchedule.Options
+
+    var settings: BackupSettings { latest() }
+
+    var isOnDuty: Bool {
+        isJoined ? source.replica.status.leaderID != 0 : source.replica.status.role == .leader
+    }
+
+    /// Nil if this server can never take backups.
+    ///
+    /// - Parameter latest: the cluster's settings; nil keeps those of the data directory.
+    package init?(
+        _ directory: DataDirectory, layout: ClusterLayout, replicaName: String,
+        snapshots: SnapshotSchedule.Options, replica: Replica, store: any Store, log: Logger,
+        link: SupervisorLink?, latest: @escaping @Sendable () -> BackupSettings?
+    ) throws {
+        let settings = try BackupSettings.read(directory)
+        guard layout.holdsAllReplicas, !layout.isStoreOnly || settings.isGiven else { return nil }
+        (self.directory, self.snapshots, self.log, self.link) = (directory, snapshots, log, link)
+        self.latest = { latest() ?? settings }
+        isJoined = directory.isJoinedHost
+        name = isJoined ? replicaName : "local"
+        source = BackupSource(
+            maker: try BackupMaker(directory), replica: replica, store: store,
+            isStoreOnly: layout.isStoreOnly)
+    }
+
+    /// Works until it is cancelled. The files and the repository do not hold each other up.
+    @Sendable package func run() async {
+        async let _: Void = FileDuty(self).run()
+        async let _: Void = RepositoryDuty(self).run()
+        repeat {
+            guard isOnDuty else { continue }
+            let seen = try? await onThread { [directory] in
+                let found = try BackupJournal.read(directory)
+                if found.accepted == found.requested { return found }
+                return try BackupJournal.update(directory) { $0.accepted = $0.requested }
+            }
+            if let seen { journal.withLock { $0 = seen } }
+        } while (try? await Task.sleep(for: .seconds(1))) != nil
+    }
+
+    func policy(_ kind: BackupPolicy.Kind, _ settings: BackupSettings) -> BackupPolicy {
+        var policy = settings.policy(kind)
+        policy.keep = settings.keep ?? snapshots.keep
+        guard kind != .repository else { return policy }
+        if source.isStoreOnly { policy.mode = .omitted }
+        if settings.everySeconds == nil, snapshots.everySeconds > 0 {
+            policy.everySeconds = snapshots.everySeconds
+        }
+        if !isJoined, !settings.isGiven { policy.everySeconds = 0 }
+        return policy
+    }
+
+    func worker(_ kind: BackupPolicy.Kind, _ settings: BackupSettings) -> BackupWorker {
+        BackupWorker(
+            source: source, directory: directory, planner: BackupPlanner(policy(kind, settings)))
+    }
+
+    /// Waits, but not beyond a new request. False once the task is cancelled.
+    func rest(seconds: UInt64, served: Int64) async -> Bool {
+        for _ in 0..<seconds {
+            guard (try? await Task.sleep(for: .seconds(1))) != nil else { return false }
+            if journal.withLock({ $0.accepted != served }) { break }
+        }
+        return true
+    }
+
+    /// Changes the journal. A failure is only logged.
+    func note(_ change: @escaping @Sendable (inout BackupJournal) -> Void) async {
+        journal.withLock { change(&$0) }
+        do {
+            _ = try await onThread { [directory] in try BackupJournal.update(directory, change) }
+        } catch {
+            log.warning("backups: \(error)")
+        }
+    }
+
+    @Sendable func warn(_ message: String) {
+        log.warning(message)
+        link?.send(.waiting("with \(message)"))
+    }
+
+    /// Nil if the cluster has no such destination.
+    func noteSuccess(_ seconds: Int64?, at kind: BackupPolicy.Kind) {
+        successes.withLock { $0[kind] = seconds }
+    }
+
+    package func writeMetrics(to text: inout MetricsText) {
+        let settings = settings
+        let every = policy(.folder, settings).everySeconds
+        guard every > 0 else { return }
+        text.gauge("martlet_backup_interval_seconds", "Time between backups.", every)
+        let times = successes.withLock { $0 }
+        var targets = [("local", times[.folder])]
+        if settings.remote != nil { targets.append(("remote", times[.remote])) }
+        if let time = times[.repository] { targets.append(("repository", time)) }
+        for (target, time) in targets {
+            text.sample(
+                "martlet_backup_last_success_timestamp_seconds", .gauge,
+                "When the newest complete scheduled backup was made; 0 without one.",
+                labels: "target=\"\(target)\"", value: "\(time ?? 0)")
+        }
+    }
+}

@@ -1,0 +1,91 @@
+import BackupPlanner
+import Basics
+import Catalogue
+import Host
+import Settings
+
+/// A place for backups. It decides nothing. All calls block.
+protocol BackupDestination: Sendable {
+    func catalogue() throws -> Catalogue
+    /// Adds what this destination knows beside its catalogue.
+    func describe(_ situation: inout BackupSituation) throws
+    func perform(_ action: BackupAction) throws
+}
+
+/// Carries out what a planner decides for one destination.
+struct BackupWorker {
+    let source: BackupSource
+    let directory: DataDirectory
+    var planner: BackupPlanner
+    /// As of the last decision.
+    private(set) var catalogue: Catalogue = Catalogue()
+
+    /// The steps whose last failure was a repository's lock.
+    private(set) var lockedOut: Set<BackupAction.Step> = []
+
+    var wasOnlyLockedOut: Bool { lockedOut.isSuperset(of: planner.failures.keys) }
+
+    static var uptime: UInt64 { MonotonicTime.now().nanoseconds / 1_000_000_000 }
+
+    /// Why steps are failing; nil if none is.
+    var failure: String? { failure(of: BackupAction.Step.allCases) }
+
+    func failure(of steps: [BackupAction.Step]) -> String? {
+        let messages = Set(steps.compactMap { planner.failures[$0]?.message })
+        return messages.isEmpty ? nil : messages.sorted().joined(separator: "; ")
+    }
+
+    mutating func due(at destination: any BackupDestination) async throws -> [BackupAction] {
+        var situation: BackupSituation
+        (catalogue, situation) = try await onThread {
+            let catalogue = try destination.catalogue()
+            var situation = BackupSituation(now: .now(), uptime: Self.uptime)
+            try destination.describe(&situation)
+            return (catalogue, situation)
+        }
+        if let newest = catalogue.items.last, planner.policy.kind != .remote {
+            let nodes = Set(newest.contents?.shortfalls.compactMap(\.place?.node) ?? [])
+            situation.readyNodes = try await source.ready(among: nodes)
+            situation.isOutdated = try await RotationBackup(directory).isDue(
+                after: newest.made, now: situation.now, in: source.store)
+        }
+        return planner.decide(catalogue, situation)
+    }
+
+    /// Does what is due. No step comes twice, so that a slow one cannot starve the others. It
+    /// throws only if the destination cannot be looked at.
+    mutating func work(at destination: any BackupDestination) async throws {
+        var done: [BackupAction] = []
+        func isNew(_ action: BackupAction) -> Bool {
+            if case .upload = action { return !done.contains(action) }
+            return !done.contains { $0.step == action.step }
+        }
+        while !Task.isCancelled, let action = try await due(at: destination).first(where: isNew) {
+            done.append(action)
+            do {
+                try await onThread { try destination.perform(action) }
+                planner.note(action, failure: nil, uptime: Self.uptime)
+            } catch {
+                let cause = (error as? RepositoryError)?.cause
+                if cause == .locked {
+                    lockedOut.insert(action.step)
+                } else {
+                    lockedOut.remove(action.step)
+                }
+                planner.note(
+                    action, failure: CommandError(wrapping: error).message,
+                    isFull: cause == .full, uptime: Self.uptime)
+            }
+        }
+    }
+
+    /// Adds the result of a requested backup.
+    func report(to answer: inout BackupJournal.Answer, failure: String?) {
+        if let failure = failure ?? self.failure(of: [.save]) {
+            return answer.failures.append(failure)
+        }
+        answer.written += catalogue.items.suffix(1).map(\.location)
+        let problems = BackupHealth(planner.policy, catalogue).problems
+        answer.problems += problems.filter { !answer.problems.contains($0) }
+    }
+}

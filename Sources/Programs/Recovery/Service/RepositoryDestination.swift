@@ -1,0 +1,159 @@
+import BackupPlanner
+import Basics
+import Catalogue
+import Host
+import Joining
+import Logging
+import Settings
+import Store
+
+/// The repository as the store shows it, which is enough to tell whether any work is due.
+struct PublishedRepository: BackupDestination {
+    let source: BackupSource
+    let server: String
+    var record: RepositoryRecord
+
+    func catalogue() -> Catalogue {
+        let isOwn = record.newest?.line == source.maker.line
+        return Catalogue(
+            oldestFirst: isOwn ? record.catalogue.items : [], record.catalogue.findings)
+    }
+
+    func describe(_ situation: inout BackupSituation) throws {
+        situation.hasFailedWriter = !record.failures.isEmpty
+        guard let writer = record.newest?.server, writer != server else { return }
+        // The duties of a writer that has been removed fall to every server.
+        situation.hasOtherWriter = try blockOn { [source] in
+            try await source.store.record(HostRegistry.nameKey(writer)) != nil
+        }
+    }
+
+    func perform(_ action: BackupAction) throws {
+        throw CommandError("it is not the turn of \(server) to write the repository")
+    }
+}
+
+/// The repository itself, during one turn of this server.
+struct RepositoryDestination: BackupDestination {
+    let source: BackupSource
+    let writer: RepositoryWriter
+    let turn: RepositoryTurn
+    let mode: VolumeMode
+    let scratch: String
+    let log: Logger
+    let published: Locked<PublishedRepository>
+    /// By the ids of their backups, those that need not be fetched. They outlast the turn.
+    let manifests: Locked<[String: RepositoryManifest]>
+    /// Nil after a change of the snapshots.
+    private let listed: Locked<RepositoryListing?> = Locked(nil)
+
+    var record: RepositoryRecord {
+        get { published.withLock { $0.record } }
+        nonmutating set { published.withLock { $0.record = newValue } }
+    }
+
+    private func listing() throws -> RepositoryListing {
+        let listing = try listed.withLock { $0 } ?? RepositoryListing(writer.restic)
+        listed.withLock { $0 = listing }
+        return listing
+    }
+
+    private func open(_ item: RepositoryListing.Item) throws -> RepositoryBackup {
+        let backup = try listing().open(item, known: manifests.withLock { $0[item.id] })
+        manifests.withLock { $0[item.id] = backup.manifest }
+        return backup
+    }
+
+    /// Publishing it also proves that no other server had begun a backup when the list was made.
+    func catalogue() throws -> Catalogue {
+        let listing = try listing()
+        let own = try listing.items.filter { $0.name.rank.line == source.maker.line }.map { item in
+            try listing.describe(item) { try open(item) }
+        }
+        let ids = Set(listing.items.map(\.id))
+        manifests.withLock { $0 = $0.filter { ids.contains($0.key) } }
+        var findings = record.catalogue.findings
+        findings.forget { !ids.contains($0) }
+        let catalogue = source.catalogue(own.map(\.item), findings)
+        record.list(own.map(\.entry), of: catalogue)
+        try blockOn { [turn, record] in try await turn.publish(record) }
+        return catalogue
+    }
+
+    func describe(_ situation: inout BackupSituation) throws {
+        try published.withLock { $0 }.describe(&situation)
+    }
+
+    func perform(_ action: BackupAction) throws {
+        do {
+            switch action {
+            case .save: try save()
+            case .drop(let ids):
+                let rest = try writer.forget(
+                    ids, of: source.maker.line, in: try listing(),
+                    manifests: manifests.withLock { $0 })
+                listed.withLock { $0 = rest }
+            case .verify(let scope):
+                writer.report("reading backups back")
+                note(try check().read(scope, known: record.catalogue.findings.packs))
+            case .repair:
+                writer.report("repairing the repository")
+                note(try check().repair(scratch: scratch, line: source.maker.line))
+            case .prune: try writer.prune(isFull: !record.failures.isEmpty)
+            case .upload: assertionFailure("a repository cannot \(action)")
+            }
+        } catch {
+            let message = CommandError(wrapping: error).message
+            if action == .save { published.withLock { $0.record.failures[$0.server] = message } }
+            if (error as? RepositoryError)?.cause == .damaged,
+                record.catalogue.findings.fault == nil
+            {
+                var reading = Reading(.structure, time: WallTime.now().seconds)
+                reading.fault = message
+                note(reading)
+            }
+            listed.withLock { $0 = nil }
+            throw error
+        }
+    }
+
+    private func check() throws -> RepositoryCheck {
+        RepositoryCheck(listing: try listing(), open: open)
+    }
+
+    private func note(_ reading: Reading) {
+        record.catalogue.findings.record(reading)
+        if let fault = reading.fault { log.warning(fault) } else { record.checked = reading.time }
+    }
+
+    private func save() throws {
+        let (start, file) = (MonotonicTime.now(), scratch + "/cluster")
+        writer.report("saving the store")
+        let (name, inventory, _) = try source.save(.omitted) { _ in file }
+        let volumes = try source.maker.volumes(of: inventory, mode)
+        let manifest = try writer.store(
+            name, cluster: file, volumes, of: inventory, tops: try tops())
+        writer.report("finishing a backup")
+        try blockOn { [turn] in try await turn.announce("finishing a backup") }
+        try writer.finish(name, manifest)
+        record.newest = BackupListing.Entry(
+            server: name.server, kind: "repository", created: name.time.rfc3339,
+            revision: name.revision,
+            location: record.location, claims: manifest.contents.summary, line: name.rank.line)
+        record.durationSeconds = MonotonicTime.now().milliseconds(since: start) / 1_000
+        record.failures = [:]
+        log.info("backup written to \(record.location)")
+        listed.withLock { $0 = nil }
+        for item in try listing().items where item.name == name {
+            manifests.withLock { $0[item.id] = $0[item.id] ?? manifest }
+        }
+    }
+
+    /// By subject, the name of the tree in its last archive. That may be one of a predecessor.
+    private func tops() throws -> [String: String] {
+        let items = try listing().items
+        let known = items.compactMap { item in manifests.withLock { $0[item.id] } }
+        let all = known.isEmpty ? items.suffix(1).compactMap { try? open($0).manifest } : known
+        return all.reduce(into: [:]) { $0.merge($1.tops) { $1 } }
+    }
+}
