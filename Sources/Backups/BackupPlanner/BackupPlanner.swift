@@ -101,7 +101,10 @@ package struct BackupPlanner: Sendable {
             findings.needsRepair && (isInCharge || !saves.isEmpty) ? [.repair] : []
         actions += saves
         if owed.contains(.drop) {
-            actions.append(.drop(policy.superfluous(in: catalogue, retried: retried)))
+            // A remote would get these again.
+            let needed = situation.folder.indispensable
+            let old = policy.superfluous(in: catalogue, retried: retried)
+            actions.append(.drop(old.filter { !needed.contains($0) }))
         }
         if isInCharge || owed.contains(.drop) || owed.contains(.verify),
             let scope = verification(catalogue, now: situation.now.seconds)

@@ -15,7 +15,7 @@ package final class TrashVeto: Sendable {
         question.withLock { $0 = isSuperseded }
     }
 
-    func forbids(_ name: String) throws(FileError) -> Bool {
+    package func forbids(_ name: String) throws(FileError) -> Bool {
         guard let isSuperseded = question.withLock({ $0 }) else { return false }
         return try isSuperseded(name)
     }

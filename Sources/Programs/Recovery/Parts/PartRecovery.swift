@@ -51,7 +51,8 @@ package final class PartRecovery {
             parts, in: source, for: directory, scratch: "\(scratch.path)/of-\(parts[0].namespace)")
         let allowsEmpty = found.hasExcludedClaims || source.request.skipsVolumes
         query =
-            "namespace=\(target.namespace)&withoutVolumes=\(allowsEmpty)&includePrograms=\(includesPrograms)"
+            "namespace=\(target.namespace)&withoutVolumes=\(allowsEmpty)"
+            + "&includePrograms=\(includesPrograms)"
         var random = SystemRandomNumberGenerator()
         names = Dictionary(
             found.search.found.map { ($0.claim, "pvc-" + Names.uid(using: &random)) }
