@@ -10,7 +10,8 @@ let isQuick: Bool = profile == "quick"
 /// The store, the simulated cores and the transport: all that the quick profile optimizes.
 let hot: [String] = words(
     "Basics Documents HTTP Store Raft LMDB WriteAheadLog Keyspace ReplicaCore Replica LocalStore "
-        + "RemoteStore Backup EtcdMessages EtcdAPI Simulator Catalogue BackupPlanner")
+        + "RemoteStore Backup EtcdMessages EtcdAPI Simulator Catalogue BackupPlanner"
+        + " BackupPlannerTests")
 
 /// No request, packet or pod start spends time in these, so no profile optimizes them.
 let cold: [String] = words(
