@@ -70,7 +70,8 @@ package struct BackupHealth: Sendable {
             let last = good.first { $0.subject == copy.subject }
             let state =
                 last.map { "its last good copy is of \($0.instant.rfc3339)" }
-                ?? "it has no good copy"
+                ?? (catalogue.findings.needsRepair
+                    ? "older copies are yet to be checked" : "it has no good copy here")
             problems.append(
                 "\(copy.line) (\(state);"
                     + " \(Self.remedy(for: copy, policy, mode: newest.contents?.mode)))"

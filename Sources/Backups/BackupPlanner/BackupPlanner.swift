@@ -37,7 +37,8 @@ package struct BackupSituation: Sendable {
     package var uptime: UInt64
     /// Those of the nodes with a missing volume that are Ready.
     package var readyNodes: Set<String> = []
-    /// Whether the newest backup has CAs that the cluster no longer signs with.
+    /// Whether the newest backup has CAs that the cluster no longer signs with, or is ahead of
+    /// a store that was rolled back.
     package var isOutdated: Bool = false
     /// For a remote: the catalogue of the folder.
     package var folder: Catalogue = Catalogue()

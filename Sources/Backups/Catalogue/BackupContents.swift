@@ -31,6 +31,8 @@ package struct BackupContents: Codable, Sendable, Hashable {
         package let saved: Int
         package let changed: Int
         package let missing: Int
+        /// Nil from a server of release 0.5.
+        package let excluded: Int?
         /// The number of `BackupContents.shortfalls`, and the first lines of them.
         package let shortfalls: Int
         package let examples: [String]
@@ -39,7 +41,12 @@ package struct BackupContents: Codable, Sendable, Hashable {
         package var isComplete: Bool { shortfalls == 0 && changed == 0 }
 
         package var text: String {
-            let parts: [String] = [(saved, "saved"), (changed, "changed"), (missing, "missing")]
+            let counts: [(Int, String)] = [
+                (saved, "saved"), (changed, "changed"), (missing, "missing"),
+                (excluded ?? 0, "excluded"),
+            ]
+            let parts: [String] =
+                counts
                 .filter { $0.0 > 0 }.map { "\($0.0) \($0.1)" }
             return parts.isEmpty ? "none" : parts.joined(separator: ", ")
         }
@@ -50,6 +57,7 @@ package struct BackupContents: Codable, Sendable, Hashable {
     package static let undecodable: String = "its stored object cannot be decoded"
     /// With the value `true`, this annotation keeps a claim's data out of backups.
     package static let exclusionKey: String = "martlet.io/backup-exclude"
+    package static let exclusion: String = "its annotation \(exclusionKey) leaves it out"
 
     package let mode: VolumeMode
     package var records: [Record]
@@ -75,8 +83,10 @@ package struct BackupContents: Codable, Sendable, Hashable {
         func count(_ state: VolumeOutcome.State) -> Int {
             records.count { $0.outcome.state == state }
         }
+        let excluded = records.count { $0.outcome.problem == Self.exclusion }
         return Summary(
-            saved: count(.saved), changed: count(.changed), missing: count(.missing),
+            saved: count(.saved), changed: count(.changed), missing: count(.missing) - excluded,
+            excluded: excluded,
             shortfalls: shortfalls.count, examples: shortfalls.prefix(3).map(\.line))
     }
 }

@@ -40,6 +40,20 @@ package enum BackupListing {
         /// For the column of the claims.
         package var claimsText: String? { damage == nil ? claims?.text : "damaged" }
 
+        /// Takes back the good copies that a failed reading of its repository puts in doubt. Older
+        /// ones are marked when the repository is next listed.
+        mutating func take(_ found: BackupJournal.Pending) {
+            guard found.reading.fault != nil, location.hasPrefix(found.location + "#") else {
+                return
+            }
+            let id = String(location.dropFirst(found.location.count + 1))
+            damage = found.reading.damaged[id] ?? damage
+            if !found.reading.surveyed.contains(id) { lastGoodCopies = [] }
+            if let damage {
+                lastGoodCopies = lastGoodCopies?.filter { damage.places?.contains($0) == false }
+            }
+        }
+
         var rank: BackupRank {
             let name: BackupName? = location.split { "/:".contains($0) }.last.flatMap {
                 BackupName(String($0))
@@ -135,14 +149,8 @@ package enum BackupListing {
                 || !places.contains($0.location)
                     && (!$0.kind.hasPrefix("backup") || !$0.location.hasPrefix("/"))
         }
-        for found in (try? BackupJournal.read(directory).pending) ?? []
-        where found.reading.fault != nil {
-            for row in others.indices where others[row].location.hasPrefix(found.location + "#") {
-                others[row].lastGoodCopies = []
-                others[row].damage =
-                    found.reading.damaged[String(others[row].location.suffix(8))]
-                    ?? others[row].damage
-            }
+        for found in (try? BackupJournal.read(directory).pending) ?? [] {
+            for row in others.indices { others[row].take(found) }
         }
         return own + others
     }

@@ -22,7 +22,6 @@ package struct ClaimInventory {
         let place: Place
     }
 
-    static let exclusion: String = "its annotation \(BackupContents.exclusionKey) leaves it out"
     /// A field of what stands in for an object that cannot be decoded.
     private static let unreadableMark: String = "martlet.io/unreadable"
 
@@ -55,7 +54,7 @@ package struct ClaimInventory {
             bound.insert(wanted)
             if Self.isExcluded(json), let local = LocalVolume(volume) {
                 excluded.formUnion(local.places)
-                return Item(subject: subject, place: .elsewhere(Self.exclusion))
+                return Item(subject: subject, place: .elsewhere(BackupContents.exclusion))
             }
             let other: Item.Place = .elsewhere("only the volumes of local-path are copied")
             return Item(subject: subject, place: LocalVolume(volume).map { .local($0) } ?? other)

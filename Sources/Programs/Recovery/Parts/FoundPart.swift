@@ -100,7 +100,7 @@ struct FoundPart {
                 ? "it had no volume of local-path"
                 : request.skipsVolumes
                     ? "--without-volumes is given"
-                    : claim.isExcluded ? ClaimInventory.exclusion : nil
+                    : claim.isExcluded ? BackupContents.exclusion : nil
             if let reason {
                 notes.append("\(subject) gets no data from the backup: \(reason)")
             } else {

@@ -62,6 +62,9 @@ package final class PartRecovery {
         warnings += shelf.warnings + found.search.warnings
         let samples = names.isEmpty ? [] : shelf.samples()
         warnings += found.search.found.flatMap { doubts(about: $0, samples) }
+        if source.request.time == nil, shelf.hasChoice {
+            warnings += found.search.found.compactMap { newerCopy(than: $0, among: source.listed) }
+        }
     }
 
     private static func find(
@@ -111,7 +114,10 @@ package final class PartRecovery {
         }
         guard target == found.name else { return lines }
         // Small files take up to twice as much on a disk as in an archive.
-        if let bytes = try? presentSize(of: one.claim), one.copy.isMuchSmaller(than: bytes / 2) {
+        if let volume = try? presentVolume(of: one.claim),
+            let bytes = try? NodeVolumes(directory: directory).measure(volume)?.bytes,
+            one.copy.isMuchSmaller(than: bytes / 2)
+        {
             lines.append("\(smaller) the \(byteText(bytes)) that it replaces")
         }
         let taken = found.search.found.map(\.subject)
@@ -128,13 +134,30 @@ package final class PartRecovery {
         return lines
     }
 
-    private func presentSize(of claim: String) throws -> UInt64? {
+    /// Another destination may be ahead of the source, as a file that was saved by hand is.
+    private func newerCopy(than one: CopySearch.Found, among listed: [BackupListing.Entry])
+        -> String?
+    {
+        let places: [VolumePlace] =
+            [one.place] + ((try? presentVolume(of: one.claim))?.places ?? [])
+        for entry in BackupListing.oldestFirst(listed).reversed() {
+            guard let place = places.first(where: { entry.lastGoodCopies?.contains($0) == true }),
+                let seconds = entry.instants?[place.name], seconds > one.copy.instant.seconds
+            else { continue }
+            return
+                "\(entry.server) has a newer good copy of \(one.subject), of"
+                + " \(WallTime(seconds: seconds).rfc3339); to take it, name \(entry.location)"
+        }
+        return nil
+    }
+
+    private func presentVolume(of claim: String) throws -> LocalVolume? {
         let json = try swap.call(
-            "GET", "/api/v1/namespaces/\(target.namespace)/persistentvolumeclaims/\(claim)")
-        guard let name = CoreV1.PersistentVolumeClaim(json).spec.volumeName.ifPresent,
-            let volume = LocalVolume(try swap.call("GET", "/api/v1/persistentvolumes/\(name)"))
-        else { return nil }
-        return try NodeVolumes(directory: directory).measure(volume)?.bytes
+            "GET", "/api/v1/namespaces/\(found.name.namespace)/persistentvolumeclaims/\(claim)")
+        guard let name = CoreV1.PersistentVolumeClaim(json).spec.volumeName.ifPresent else {
+            return nil
+        }
+        return LocalVolume(try swap.call("GET", "/api/v1/persistentvolumes/\(name)"))
     }
 
     private var body: JSON {

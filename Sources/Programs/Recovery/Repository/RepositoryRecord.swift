@@ -113,7 +113,7 @@ package struct RepositoryRecord: Codable, Sendable {
             health.problems += summary.examples + ["the backup is incomplete"]
         }
         health.requireCurrent(policy, durationSeconds: durationSeconds, now: now)
-        if let time = catalogue.findings.readBack(of: "", made: .min) {
+        if health.isHealthy, let time = catalogue.findings.readBack(of: "", made: .min) {
             health.notes.append(
                 "all data from before \(WallTime(seconds: time).rfc3339) has been read back since")
         }
@@ -126,12 +126,7 @@ package struct RepositoryRecord: Codable, Sendable {
     mutating func take(_ pending: [BackupJournal.Pending]) {
         for found in pending where found.location == location {
             catalogue.findings.record(found.reading)
-            // They are marked again when the repository is next listed.
-            for row in entries.indices where found.reading.fault != nil {
-                entries[row].lastGoodCopies = []
-                entries[row].damage =
-                    catalogue.findings.damaged[String(entries[row].location.suffix(8))]
-            }
+            for row in entries.indices { entries[row].take(found) }
         }
     }
 

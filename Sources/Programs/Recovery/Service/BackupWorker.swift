@@ -3,6 +3,7 @@ import Basics
 import Catalogue
 import Host
 import Settings
+import Store
 
 /// A place for backups. It decides nothing. All calls block.
 protocol BackupDestination: Sendable {
@@ -48,6 +49,9 @@ struct BackupWorker {
             situation.readyNodes = try await source.ready(among: nodes)
             situation.isOutdated = try await RotationBackup(directory).isDue(
                 after: newest.made, now: situation.now, in: source.store)
+            if newest.revision ?? 0 > source.store.newestRevision ?? .max {
+                situation.isOutdated = true
+            }
         }
         return planner.decide(catalogue, situation)
     }
