@@ -137,7 +137,7 @@ class FolderTests(unittest.TestCase):
         self.assertIn(self.martlet("backup now", check=False).code, (0, 3))
         self.martlet(f"backup verify {listed(self.martlet)[-1][6]}")
         # The bad spot may have hit a piece that only older backups had.
-        if advice := re.search("`restic (forget .*?)`", health(self.martlet)["detail"]):
+        if advice := re.search(" (forget .*?)`", health(self.martlet)["detail"]):
             wait_for("the lock", lambda: run([*self.restic, *advice[1].split()]))
         back_up(self.martlet, "unset backup-every")
         self.assertTrue(health(self.martlet)["healthy"], health(self.martlet))

@@ -21,7 +21,7 @@ package struct BackupHealth: Sendable {
         if let newest { judge(newest, in: catalogue, policy, claims: claims) }
         let broken = catalogue.items.filter { catalogue.findings.damaged[$0.id] != nil }
         if let fault = catalogue.findings.fault {
-            problems += [fault, Self.remedy(for: catalogue.findings)]
+            problems += [fault, Self.remedy(forDamageIn: catalogue)]
         } else {
             problems += broken.map {
                 "\($0.location) failed its verification"
@@ -109,19 +109,21 @@ package struct BackupHealth: Sendable {
         }
     }
 
-    private static func remedy(for findings: Findings) -> String {
-        let broken = findings.damaged.keys.sorted()
+    private static func remedy(forDamageIn catalogue: Catalogue) -> String {
+        let (findings, broken) = (catalogue.findings, catalogue.findings.damaged.keys.sorted())
+        let place = catalogue.items.last?.location.prefix { $0 != "#" } ?? "REPOSITORY"
         if findings.needsRepair {
             return "a repair comes before the next backup, which `martlet backup now` starts"
         }
-        guard findings.packs.isEmpty, !broken.isEmpty else {
+        guard findings.packs.isEmpty, let example = broken.first else {
             return
-                "repair it with restic 0.17 or later and run `martlet backup verify`, or set"
-                + " another backup-repository"
+                "repair it with restic 0.17 or later and run `martlet backup verify \(place)`,"
+                + " or set another backup-repository"
         }
         return
-            "if the next backup does not heal them, `martlet backup extract` salvages the"
-            + " damaged backups,"
-            + " and `restic forget \(broken.joined(separator: " "))` gives them up"
+            "if the next backup does not heal the damaged ones, such as \(place)#\(example),"
+            + " salvage what you need with backup extract, give them up with"
+            + " `restic -r \(place) forget \(broken.joined(separator: " "))`,"
+            + " and run `martlet backup now`"
     }
 }

@@ -221,7 +221,8 @@ package struct BackupPlanner: Sendable {
     private func verification(_ catalogue: Catalogue, now: Int64) -> Reading.Scope? {
         let findings = catalogue.findings
         guard !findings.needsRepair, !catalogue.items.isEmpty else { return nil }
-        if findings.fault != nil,
+        // Once after each backup: some damage cannot be surveyed, however often that is tried.
+        if findings.fault != nil, owed.contains(.verify),
             catalogue.items.contains(where: { !findings.surveyed.contains($0.id) })
         {
             return .structure

@@ -89,6 +89,10 @@ package struct Findings: Codable, Sendable, Hashable {
             return packs.formUnion(reading.packs)
         }
         if fault != nil, reading.fault == nil { healed = reading.time }
+        // A reading that could not say what is damaged does not make known packs good.
+        if reading.scope != .everything, reading.fault != nil, reading.surveyed.isEmpty {
+            return surveyed = []
+        }
         (fault, packs, damaged) = (reading.fault, reading.packs, reading.damaged)
         surveyed = fault == nil ? [] : reading.surveyed
     }

@@ -9,6 +9,7 @@ package import Settings
 package struct RepositorySource: Sendable {
     private let restic: Restic
     private let id: String?
+    private let hasOwnPassword: Bool
     private let ownDirectory: DataDirectory?
 
     /// Nil if the source is something else.
@@ -37,6 +38,7 @@ package struct RepositorySource: Sendable {
             throw CommandError("\(text) is a repository; pass --backup-password-file FILE")
         }
         (restic, ownDirectory) = (Restic(location, password: password), request.ownDirectory)
+        hasOwnPassword = password == own?.password
         id = mark.map { String(request.source[$0...].dropFirst()) }
     }
 
@@ -86,8 +88,20 @@ package struct RepositorySource: Sendable {
     /// and whether the newest backup is one of the store with this id. The result is recorded if
     /// the repository is that of the cluster on this host.
     package func verify(clusterID: UInt64?) throws -> (lines: [String], isOfCluster: Bool) {
-        let listing = try RepositoryListing(restic)
         let administration = ownDirectory.map { BackupAdministration($0) }
+        let listing: RepositoryListing
+        do { listing = try RepositoryListing(restic) } catch let error as RepositoryError {
+            // A password of the user's, or a shell without credentials, says nothing of the
+            // repository.
+            if [.absent, .damaged].contains(error.cause)
+                || error.cause == .wrongPassword && hasOwnPassword
+            {
+                var reading = Reading(.structure, time: WallTime.now().seconds)
+                reading.fault = "a verification has failed: \(error)"
+                administration?.note(reading, of: restic.location)
+            }
+            throw error
+        }
         var lines: [String] = []
         if id == nil {
             var progress = ProgressBar()

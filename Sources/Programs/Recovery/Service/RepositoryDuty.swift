@@ -144,6 +144,10 @@ final class RepositoryDuty {
         _ record: RepositoryRecord, after before: RepositoryRecord, failure: String?
     ) -> RepositoryRecord {
         var record = record
+        // No copy is known to be good until the repository can be listed again.
+        for row in record.entries.indices where failure != nil {
+            record.entries[row].lastGoodCopies = []
+        }
         record.failures[service.name] = failure ?? record.failures[service.name]
         if let failure = record.failures[service.name], failure != before.failures[service.name] {
             service.log.warning("backups: \(failure)")
