@@ -197,6 +197,8 @@ class ProcessTests(InUse, unittest.TestCase):
         wait_for("idle volumes", lambda: re.search(
             "(?s)/c on [^\n]*without a pause.*/d on [^\n]*without a pause.*/e: missing: its annot",
             run(self.command).out), every=1)
+        with restored(self.file) as (storage, _):
+            self.assertEqual(os.listdir(storage / volumes[2].name), [])
         for volume in volumes:
             (volume / "word").write_text("later")
         (volumes[0] / "large").write_bytes(bytes(1 << 20))

@@ -83,10 +83,12 @@ struct BackupContentsTests {
 
     /// Returns the notes, and the volumes with whole files.
     private func restore(
-        _ minute: Int, older: [Int] = [], skips: Bool = false, storeBytes: UInt64 = 0
+        _ minute: Int, older: [Int] = [], skips: Bool = false, of later: ClaimInventory? = nil,
+        storeBytes: UInt64 = 0
     ) throws
         -> (notes: [String], volumes: String)
     {
+        let inventory = later ?? inventory
         try shop.sh("rm -rf new; mkdir new")
         var restore = VolumeRestore(
             staging: DataDirectory(shop.path + "/new/data"), scratch: shop.path + "/new")
@@ -200,6 +202,42 @@ struct BackupContentsTests {
         #expect(notes[0].hasPrefix("passed over \(file(3))"))
         #expect(notes[1].hasPrefix("volume of claim n/db on a1: saved: taken from \(file(2)) of"))
         #expect(notes[2].hasPrefix("volume of claim n/log on a1: saved: taken from \(file(1)) of"))
+    }
+
+    /// One pod has both claims of a1, and `db` has this volume.
+    private func onePod(volume: String) -> ClaimInventory {
+        let names: [(claim: JSON, volume: JSON)] = [("db", .string(volume)), ("log", "log")]
+        let annotations: JSON = [
+            "pv.kubernetes.io/provisioned-by": "martlet.io/local-path",
+            "volume.kubernetes.io/selected-node": "a1",
+        ]
+        let uses: [JSON] = names.map { ["persistentVolumeClaim": ["claimName": $0.claim]] }
+        let pod: JSON = [
+            "metadata": ["namespace": "n"], "spec": ["volumes": .array(uses)],
+            "status": ["phase": "Running"],
+        ]
+        let claims: [JSON] = names.map {
+            ["metadata": ["namespace": "n", "name": $0.claim], "spec": ["volumeName": $0.volume]]
+        }
+        let volumes: [JSON] = names.map {
+            ["metadata": ["name": $0.volume, "annotations": annotations]]
+        }
+        return ClaimInventory(claims: claims, volumes: volumes, pods: [pod])
+    }
+
+    @Test func theClaimsOfAPodComeFromOneBackupThoughNoListLinksThem() throws {
+        try save(1, [agent("a1"), agent("s1")])
+        try save(2, [agent("a1", lost: 100_000), agent("s1")])
+        let notes = try restore(2, older: [1], of: onePod(volume: "db")).notes
+        #expect(notes.count { $0.contains("saved: taken from \(file(1))") } == 2)
+    }
+
+    @Test func aClaimFallsBackOnTheVolumeThatItHadEarlier() throws {
+        try save(1, [agent("a1"), agent("s1")])
+        try save(2, [absent, agent("s1")])
+        let (notes, volumes) = try restore(2, older: [1], of: onePod(volume: "next"))
+        #expect(volumes.hasSuffix("restored-volumes/a1/next "))
+        #expect(notes.contains { $0.hasSuffix("a volume which it had earlier") })
     }
 
     @Test func aTornCopyIsTakenOnlyForWantOfAGoodOne() throws {

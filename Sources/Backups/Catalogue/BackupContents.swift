@@ -70,6 +70,24 @@ package struct BackupContents: Codable, Sendable, Hashable {
         (self.mode, self.records, self.held) = (mode, records, held)
     }
 
+    /// Gives companions to the copies whose agent has named none, as one of release 0.5 does not.
+    ///
+    /// - Parameter groups: for each pod, the subjects of its claims.
+    package func linking(_ groups: [Set<String>]) -> BackupContents {
+        var linked = self
+        for (index, record) in records.enumerated()
+        where record.place != nil && record.outcome.companions == nil {
+            let others = Set(groups.filter { $0.contains(record.subject) }.joined()).subtracting([
+                record.subject
+            ])
+            guard !others.isEmpty else { continue }
+            linked.records[index].outcome.companions = records.filter {
+                others.contains($0.subject)
+            }.compactMap(\.place?.name)
+        }
+        return linked
+    }
+
     /// The claims of which the backup was made without a sound copy.
     package var shortfalls: [Record] {
         mode == .omitted ? [] : records.filter { $0.isOwed && !$0.outcome.isSound }

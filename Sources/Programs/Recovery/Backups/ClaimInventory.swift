@@ -34,6 +34,9 @@ package struct ClaimInventory {
     /// By the subject of a claim: its running pods that have commands for backups.
     private var commandPods: [String: [String]] = [:]
 
+    /// For each running pod with several claims, their subjects.
+    private(set) var groups: [Set<String>] = []
+
     package init(claims: [JSON], volumes: [JSON], pods: [JSON] = []) {
         var byName: [String: JSON] = [:]
         for volume in volumes {
@@ -65,14 +68,17 @@ package struct ClaimInventory {
         self.items = items.sorted { $0.subject < $1.subject }
         (nodes, self.excluded) = (Set(local.map(\.node)), excluded)
         for pod in pods.map({ CoreV1.Pod($0) }) where pod.status.phase == "Running" {
-            guard VolumeUser.hasCommands(pod.json) else { continue }
+            var subjects: Set<String> = []
             let (namespace, name) = (pod.metadata.namespace, pod.metadata.name)
             for volume in pod.spec.volumes {
                 let own: String? = volume.ephemeral.exists ? "\(name)-\(volume.name)" : nil
                 guard let claim = volume.persistentVolumeClaim.claimName.ifPresent ?? own
                 else { continue }
-                commandPods["claim \(namespace)/\(claim)", default: []].append(
-                    "\(namespace)/\(name)")
+                subjects.insert("claim \(namespace)/\(claim)")
+            }
+            if subjects.count > 1 { groups.append(subjects) }
+            for subject in subjects where VolumeUser.hasCommands(pod.json) {
+                commandPods[subject, default: []].append("\(namespace)/\(name)")
             }
         }
     }
@@ -148,7 +154,9 @@ package struct ClaimInventory {
         let pods: [JSON] = try namespaces.sorted().flatMap { namespace in
             try values(ResourceKind.pod.prefix(namespace: namespace)).compactMap {
                 (try? StoredValue($0.value).decode()).flatMap {
-                    VolumeUser.hasCommands($0) ? $0 : nil
+                    CoreV1.Pod($0).spec.volumes.contains {
+                        $0.persistentVolumeClaim.exists || $0.ephemeral.exists
+                    } ? $0 : nil
                 }
             }
         }

@@ -50,7 +50,7 @@ package final class VolumeCollector {
     func contents(_ inventory: ClaimInventory) -> BackupContents {
         var contents = BackupContents(inventory, mode: mode, outcomes: outcomes, failures: failures)
         contents.cluster = cluster
-        return contents
+        return mode == .omitted ? contents : contents.linking(inventory.groups)
     }
 
     /// As `nextMember`, without the list.

@@ -31,6 +31,10 @@ struct FoundPart {
         let claims = names.filter { $0.claim != nil }.map(\.description)
         search = CopySearch(Dictionary(claims.map { ($0, []) }) { $1 }, acceptsEmpty: false)
         var next = shelf.first
+        // The store of a file that is salvaged may be lost.
+        if name.claim != nil {
+            search.groups = (try? next?.objects(of: name, at: nil))?.groups ?? []
+        }
         if let first = next, let time = request.time, name.claim == nil {
             try rewind(first, to: time)
         }
@@ -108,6 +112,7 @@ struct FoundPart {
             }
         }
         search = CopySearch(wanted, acceptsEmpty: true)
+        search.groups = found.groups
     }
 
     /// The objects of the namespace, or those of each claim. Blocks.

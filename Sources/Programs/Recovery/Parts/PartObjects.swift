@@ -88,6 +88,12 @@ struct PartObjects {
         return part.claim != nil || !Object(kind: .namespace, json: root).isBeingDeleted
     }
 
+    /// As in `ClaimInventory`, for the pods of the namespace.
+    var groups: [Set<String>] {
+        let pods = objects.filter { ResourceKind.pod.prefix().contains($0.key) }.map(\.value)
+        return ClaimInventory(claims: [], volumes: [], pods: pods).groups
+    }
+
     /// The bound claims by name, each with its volume if that is local. Those of a namespace that
     /// were about to end, alone or with their pods, do not count.
     var claims: [(name: String, volume: LocalVolume?, isExcluded: Bool)] {

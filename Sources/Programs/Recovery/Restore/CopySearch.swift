@@ -16,6 +16,10 @@ struct CopySearch {
     /// decides, whichever volume it had.
     private let wanted: [String: [VolumePlace]]
     private let acceptsEmpty: Bool
+    /// For each pod, the subjects of its claims. The lists of release 0.5 do not tell them.
+    var groups: [Set<String>] = []
+    /// The subjects whose name also decides in a backup that has none of their places.
+    var followed: Set<String> = []
     private var choices: [String: CopyChoice<any OpenBackup>] = [:]
     /// The claims that had no data yet.
     private(set) var empty: Set<String> = []
@@ -36,9 +40,12 @@ struct CopySearch {
         _ backup: any OpenBackup, damage: Damage?,
         where isInTime: (ClaimCopy) -> Bool = { _ in true }
     ) -> Bool {
-        let contents = backup.contents
+        let contents = backup.contents.linking(groups)
         for (subject, places) in unsettled {
-            guard let record = Self.record(of: subject, at: places, in: contents) else { continue }
+            guard
+                let record = Self.record(of: subject, at: places, in: contents)
+                    ?? earlierRecord(of: subject, in: contents)
+            else { continue }
             let copy = ClaimCopy(record, in: contents, made: backup.made, damage: damage)
             if acceptsEmpty, copy.verdict == .empty, choices[subject] == nil {
                 empty.insert(subject)
@@ -47,6 +54,17 @@ struct CopySearch {
             }
         }
         return found.contains { $0.backup.shown == backup.shown }
+    }
+
+    /// That of a volume which the claim had before, unless that is retained as a volume of its own.
+    private func earlierRecord(of subject: String, in contents: BackupContents) -> BackupContents
+        .Record?
+    {
+        guard followed.contains(subject),
+            let record = contents.records.first(where: { $0.subject == subject }),
+            let place = record.place, !wanted.values.contains(where: { $0.contains(place) })
+        else { return nil }
+        return record
     }
 
     private static func record(
@@ -89,6 +107,9 @@ struct CopySearch {
                     "for \(one.subject), passed over \(backup.shown) of \(copy.instant.rfc3339)"
                         + " (\(copy.text))\(way)"
                 )
+            }
+            if followed.contains(one.subject), wanted[one.subject]?.contains(one.place) == false {
+                lines.append("the data for \(one.subject) is that of a volume which it had earlier")
             }
             if one.copy.verdict != .good {
                 lines.append(

@@ -58,8 +58,15 @@ package struct VolumeRestore {
     ) throws {
         guard let main else { return }
         let (wanted, homes) = Self.wanted(inventory, held: main.contents.held)
+        var start = CopySearch(wanted, acceptsEmpty: true)
+        start.groups = inventory.groups
+        for item in inventory.items {
+            if case .local(let volume) = item.place, !volume.isUnused {
+                start.followed.insert(item.subject)
+            }
+        }
         while true {
-            let search = find(wanted, main: main, others, RestoreSource(request, scratch: scratch))
+            let search = find(start, main: main, others, RestoreSource(request, scratch: scratch))
             self.search = search
             func home(_ one: CopySearch.Found) -> VolumePlace {
                 homes[one.subject].flatMap { $0.contains(one.place) ? nil : $0.first } ?? one.place
@@ -78,6 +85,7 @@ package struct VolumeRestore {
                         current = nil
                     }
                 }
+                try makeEmpty(inventory.excluded)
                 return recordOrigins()
             } catch let error as RepositoryError where error.cause == .damaged {
                 guard let current else { throw error }
@@ -112,10 +120,10 @@ package struct VolumeRestore {
 
     /// A backup that cannot be read is passed over with a note.
     private mutating func find(
-        _ wanted: [String: [VolumePlace]], main: any OpenBackup, _ others: [BackupCandidate],
+        _ start: CopySearch, main: any OpenBackup, _ others: [BackupCandidate],
         _ source: RestoreSource
     ) -> CopySearch {
-        var search = CopySearch(wanted, acceptsEmpty: true)
+        var search = start
         func offer(_ backup: any OpenBackup) -> Bool {
             if damage[backup.shown] == nil {
                 damage[backup.shown] = (backup as? OpenRepositoryBackup)?.stored.loss
@@ -123,12 +131,7 @@ package struct VolumeRestore {
             return search.offer(backup, damage: damage[backup.shown])
         }
         _ = offer(main)
-        for candidate in others {
-            guard
-                search.unsettled.values.joined().contains(where: {
-                    candidate.volumeNodes?.contains($0.node) ?? true
-                })
-            else { continue }
+        for candidate in others where candidate.volumeNodes != [] && !search.unsettled.isEmpty {
             do {
                 guard
                     let backup = try opened[candidate.name]
@@ -199,6 +202,17 @@ package struct VolumeRestore {
         try Files.makeDirectories(folder)
         try Files.moveVolume(work + "/tree", to: "\(folder)/\(name)")
         placed[one.subject] = (one, VolumePlace(node: node, name: name), refused["tree"]?.text)
+    }
+
+    /// Without a directory, the pods of a claim that wants no backup would wait for its data.
+    private func makeEmpty(_ places: Set<VolumePlace>) throws {
+        for place in places
+        where [place.node, place.name].allSatisfy({ NameRules.dnsSubdomain($0).isEmpty }) {
+            let path = "\(folder(of: place.node))/\(place.name)"
+            guard try !Files.isPresent(path) else { continue }
+            try Files.makeDirectories(path)
+            Files.setMode(path, 0o777)
+        }
     }
 
     /// Notes beside the other hosts' volumes which copy each is.
