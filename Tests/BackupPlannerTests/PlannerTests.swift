@@ -101,6 +101,10 @@ struct RetentionTests {
         #expect(dropped(unknown) == ["2"])
     }
 
+    @Test func aRepositoryKeepsTheLastCopyOfADeletedClaim() {
+        #expect(dropped(catalogue("s", "ss", "ss", "s", "s"), .repository) == ["2", "4"])
+    }
+
     @Test func otherSeriesStayAndNoClockDecides() {
         let items = [
             item(4, at: 5), item(1, series: "other"), item(2, at: 9), item(3, at: 7), item(99),

@@ -110,7 +110,10 @@ package struct BackupHealth: Sendable {
     }
 
     private static func remedy(forDamageIn catalogue: Catalogue) -> String {
-        let (findings, broken) = (catalogue.findings, catalogue.findings.damaged.keys.sorted())
+        let findings = catalogue.findings
+        let broken: [String] = findings.damaged.keys.sorted().flatMap {
+            [$0] + (findings.damaged[$0]?.snapshots ?? [])
+        }
         let place = catalogue.items.last?.location.prefix { $0 != "#" } ?? "REPOSITORY"
         if findings.needsRepair {
             return "a repair comes before the next backup, which `martlet backup now` starts"

@@ -44,8 +44,24 @@ extension BackupPolicy {
         let series = catalogue.items.filter { kind == .repository || $0.series == newest.series }
         let counted = series.filter { !retried.contains($0.id) }
         var kept = catalogue.indispensable.union(counted.suffix(max(1, keep)).map(\.id))
-        if kind == .repository { kept.formUnion(firstOfPeriods(counted, catalogue)) }
+        if kind == .repository {
+            kept.formUnion(
+                firstOfPeriods(counted, catalogue) + lastOfDeletedClaims(catalogue, at: newest.time)
+            )
+        }
         return series.map(\.id).filter { !kept.contains($0) }
+    }
+
+    /// Those with the last good copy of a claim, deleted or not, as far as the backups reach. They
+    /// are few, lest claims that come and go keep every backup.
+    private func lastOfDeletedClaims(_ catalogue: Catalogue, at now: Int64) -> [String] {
+        var seen: Set<String> = []
+        let holders = catalogue.items.reversed().filter { item in
+            let count = seen.count
+            seen.formUnion(catalogue.copies(in: item).filter { $0.verdict == .good }.map(\.subject))
+            return seen.count > count && now - item.time < reachSeconds
+        }
+        return holders.prefix(24).map(\.id)
     }
 
     /// The first backup of each period, and its first complete one. Only periods that have a backup

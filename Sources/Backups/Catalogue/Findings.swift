@@ -3,6 +3,8 @@ package struct Damage: Codable, Sendable, Hashable {
     package let reason: String
     /// Nil if nothing of the backup can be restored.
     package let places: Set<VolumePlace>?
+    /// In a repository, the ids of the snapshots that hold the damaged parts.
+    package var snapshots: [String]?
 
     package init(_ reason: String, places: Set<VolumePlace>? = nil) {
         (self.reason, self.places) = (reason, places)

@@ -227,8 +227,7 @@ package final class PartRecovery {
                 BackupAdministration(directory).note(
                     stored.reading(error, at: volume.place), of: stored.listing.restic.location)
                 throw CommandError(
-                    "\(error); take an older backup, or salvage this one with `martlet backup"
-                        + " extract`"
+                    "\(error); take an older backup, or salvage this one with backup extract"
                 )
             }
             problems += omitted.map { ["\(volume.claim) on \(place.node): \($0)"] } ?? []

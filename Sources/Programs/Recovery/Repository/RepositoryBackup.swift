@@ -52,10 +52,11 @@ struct RepositoryBackup: Sendable {
     /// What is lost with the snapshots that are bad or gone; nil if there are none.
     func damage(_ reason: String, isBad: (RepositoryListing.Snapshot) -> Bool) -> Damage? {
         let lost = manifest.parts.filter { listing.snapshot(of: $0).map(isBad) ?? true }
-        if isBad(item.manifest) || lost.contains(where: { $0.place == nil }) {
-            return Damage(reason)
-        }
-        return lost.isEmpty ? nil : Damage(reason, places: Set(lost.compactMap(\.place)))
+        let isTotal = isBad(item.manifest) || lost.contains { $0.place == nil }
+        guard isTotal || !lost.isEmpty else { return nil }
+        var damage = Damage(reason, places: isTotal ? nil : Set(lost.compactMap(\.place)))
+        damage.snapshots = lost.compactMap(listing.snapshot(of:)).map { String($0.id.prefix(8)) }
+        return damage
     }
 
     /// The record of a read that has run into damage; `place` is nil if it is not known where.

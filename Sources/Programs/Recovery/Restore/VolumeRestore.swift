@@ -88,7 +88,11 @@ package struct VolumeRestore {
                 try makeEmpty(inventory.excluded)
                 return recordOrigins()
             } catch let error as RepositoryError where error.cause == .damaged {
-                guard let current else { throw error }
+                guard let current, let stored = (current.backup as? OpenRepositoryBackup)?.stored
+                else { throw error }
+                // The new server must not build its backups on the damage.
+                BackupAdministration(staging).note(
+                    stored.reading(error, at: current.place), of: stored.listing.restic.location)
                 let known = damage[current.backup.shown]?.places ?? []
                 damage[current.backup.shown] = Damage(
                     "\(error)", places: known.union([current.place]))

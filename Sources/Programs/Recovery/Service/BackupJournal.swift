@@ -23,7 +23,7 @@ struct BackupJournal: Codable, Sendable, Equatable {
         var problems: [String] = []
     }
 
-    static let fileName: String = "backup-journal.json"
+    private static let fileName: String = "backup-journal.json"
 
     private var format: Int64 = 1
     var folder: Findings = Findings()
