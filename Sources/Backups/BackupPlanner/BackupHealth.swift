@@ -21,7 +21,7 @@ package struct BackupHealth: Sendable {
         if let newest { judge(newest, in: catalogue, policy, claims: claims) }
         let broken = catalogue.items.filter { catalogue.findings.damaged[$0.id] != nil }
         if let fault = catalogue.findings.fault {
-            problems += [fault, Self.remedy(for: catalogue.findings)]
+            problems += [fault, Self.remedy(forDamageIn: catalogue)]
         } else {
             problems += broken.map {
                 "\($0.location) failed its verification"
@@ -70,7 +70,8 @@ package struct BackupHealth: Sendable {
             let last = good.first { $0.subject == copy.subject }
             let state =
                 last.map { "its last good copy is of \($0.instant.rfc3339)" }
-                ?? "it has no good copy"
+                ?? (catalogue.findings.needsRepair
+                    ? "older copies are yet to be checked" : "it has no good copy here")
             problems.append(
                 "\(copy.line) (\(state);"
                     + " \(Self.remedy(for: copy, policy, mode: newest.contents?.mode)))"
@@ -108,19 +109,24 @@ package struct BackupHealth: Sendable {
         }
     }
 
-    private static func remedy(for findings: Findings) -> String {
-        let broken = findings.damaged.keys.sorted()
+    private static func remedy(forDamageIn catalogue: Catalogue) -> String {
+        let findings = catalogue.findings
+        let broken: [String] = findings.damaged.keys.sorted().flatMap {
+            [$0] + (findings.damaged[$0]?.snapshots ?? [])
+        }
+        let place = catalogue.items.last?.location.prefix { $0 != "#" } ?? "REPOSITORY"
         if findings.needsRepair {
             return "a repair comes before the next backup, which `martlet backup now` starts"
         }
-        guard findings.packs.isEmpty, !broken.isEmpty else {
+        guard findings.packs.isEmpty, let example = broken.first else {
             return
-                "repair it with restic 0.17 or later and run `martlet backup verify`, or set"
-                + " another backup-repository"
+                "repair it with restic 0.17 or later and run `martlet backup verify \(place)`,"
+                + " or set another backup-repository"
         }
         return
-            "if the next backup does not heal them, `martlet backup extract` salvages the"
-            + " damaged backups,"
-            + " and `restic forget \(broken.joined(separator: " "))` gives them up"
+            "if the next backup does not heal the damaged ones, such as \(place)#\(example),"
+            + " salvage what you need with backup extract, give them up with"
+            + " `restic -r \(place) forget \(broken.joined(separator: " "))`,"
+            + " and run `martlet backup now`"
     }
 }

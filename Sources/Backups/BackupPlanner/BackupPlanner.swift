@@ -37,7 +37,8 @@ package struct BackupSituation: Sendable {
     package var uptime: UInt64
     /// Those of the nodes with a missing volume that are Ready.
     package var readyNodes: Set<String> = []
-    /// Whether the newest backup has CAs that the cluster no longer signs with.
+    /// Whether the newest backup has CAs that the cluster no longer signs with, or is ahead of
+    /// a store that was rolled back.
     package var isOutdated: Bool = false
     /// For a remote: the catalogue of the folder.
     package var folder: Catalogue = Catalogue()
@@ -220,7 +221,8 @@ package struct BackupPlanner: Sendable {
     private func verification(_ catalogue: Catalogue, now: Int64) -> Reading.Scope? {
         let findings = catalogue.findings
         guard !findings.needsRepair, !catalogue.items.isEmpty else { return nil }
-        if findings.fault != nil,
+        // Once after each backup: some damage cannot be surveyed, however often that is tried.
+        if findings.fault != nil, owed.contains(.verify),
             catalogue.items.contains(where: { !findings.surveyed.contains($0.id) })
         {
             return .structure

@@ -3,6 +3,8 @@ package struct Damage: Codable, Sendable, Hashable {
     package let reason: String
     /// Nil if nothing of the backup can be restored.
     package let places: Set<VolumePlace>?
+    /// In a repository, the ids of the snapshots that hold the damaged parts.
+    package var snapshots: [String]?
 
     package init(_ reason: String, places: Set<VolumePlace>? = nil) {
         (self.reason, self.places) = (reason, places)
@@ -89,6 +91,10 @@ package struct Findings: Codable, Sendable, Hashable {
             return packs.formUnion(reading.packs)
         }
         if fault != nil, reading.fault == nil { healed = reading.time }
+        // A reading that could not say what is damaged does not make known packs good.
+        if reading.scope != .everything, reading.fault != nil, reading.surveyed.isEmpty {
+            return surveyed = []
+        }
         (fault, packs, damaged) = (reading.fault, reading.packs, reading.damaged)
         surveyed = fault == nil ? [] : reading.surveyed
     }

@@ -22,7 +22,6 @@ package struct ClaimInventory {
         let place: Place
     }
 
-    static let exclusion: String = "its annotation \(BackupContents.exclusionKey) leaves it out"
     /// A field of what stands in for an object that cannot be decoded.
     private static let unreadableMark: String = "martlet.io/unreadable"
 
@@ -34,6 +33,9 @@ package struct ClaimInventory {
 
     /// By the subject of a claim: its running pods that have commands for backups.
     private var commandPods: [String: [String]] = [:]
+
+    /// For each running pod with several claims, their subjects.
+    private(set) var groups: [Set<String>] = []
 
     package init(claims: [JSON], volumes: [JSON], pods: [JSON] = []) {
         var byName: [String: JSON] = [:]
@@ -55,7 +57,7 @@ package struct ClaimInventory {
             bound.insert(wanted)
             if Self.isExcluded(json), let local = LocalVolume(volume) {
                 excluded.formUnion(local.places)
-                return Item(subject: subject, place: .elsewhere(Self.exclusion))
+                return Item(subject: subject, place: .elsewhere(BackupContents.exclusion))
             }
             let other: Item.Place = .elsewhere("only the volumes of local-path are copied")
             return Item(subject: subject, place: LocalVolume(volume).map { .local($0) } ?? other)
@@ -66,14 +68,17 @@ package struct ClaimInventory {
         self.items = items.sorted { $0.subject < $1.subject }
         (nodes, self.excluded) = (Set(local.map(\.node)), excluded)
         for pod in pods.map({ CoreV1.Pod($0) }) where pod.status.phase == "Running" {
-            guard VolumeUser.hasCommands(pod.json) else { continue }
+            var subjects: Set<String> = []
             let (namespace, name) = (pod.metadata.namespace, pod.metadata.name)
             for volume in pod.spec.volumes {
                 let own: String? = volume.ephemeral.exists ? "\(name)-\(volume.name)" : nil
                 guard let claim = volume.persistentVolumeClaim.claimName.ifPresent ?? own
                 else { continue }
-                commandPods["claim \(namespace)/\(claim)", default: []].append(
-                    "\(namespace)/\(name)")
+                subjects.insert("claim \(namespace)/\(claim)")
+            }
+            if subjects.count > 1 { groups.append(subjects) }
+            for subject in subjects where VolumeUser.hasCommands(pod.json) {
+                commandPods[subject, default: []].append("\(namespace)/\(name)")
             }
         }
     }
@@ -149,7 +154,9 @@ package struct ClaimInventory {
         let pods: [JSON] = try namespaces.sorted().flatMap { namespace in
             try values(ResourceKind.pod.prefix(namespace: namespace)).compactMap {
                 (try? StoredValue($0.value).decode()).flatMap {
-                    VolumeUser.hasCommands($0) ? $0 : nil
+                    CoreV1.Pod($0).spec.volumes.contains {
+                        $0.persistentVolumeClaim.exists || $0.ephemeral.exists
+                    } ? $0 : nil
                 }
             }
         }
