@@ -135,7 +135,8 @@ package struct ClusterRestore {
         let source = RestoreSource(request, scratch: scratch)
         var volumes = VolumeRestore(staging: staging, scratch: scratch)
         var others: [BackupCandidate] = []
-        switch try source.resolve(for: host) {
+        let resolved = try source.resolve(for: host)
+        switch resolved {
         case .snapshots(let found):
             guard !request.isCopy || !host.isJoined && !present.contains("pki") else {
                 throw CommandError("--as-copy needs a backup, not a snapshot with saved keys")
@@ -165,7 +166,7 @@ package struct ClusterRestore {
         let prepared: Restore.Prepared = saved.prepared
         snapshot = prepared.path
         var stored = try StoredCluster(keyspace: scratch + "/keyspace")
-        if backup == nil { isStoreOnly = !stored.isKubernetes }
+        if case .snapshots = resolved { isStoreOnly = !stored.isKubernetes }
         guard !isStoreOnly || !host.isJoined else {
             throw CommandError(
                 "this is a store without Martlet's Kubernetes objects; restore it with"
