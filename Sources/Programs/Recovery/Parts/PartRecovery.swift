@@ -63,7 +63,8 @@ package final class PartRecovery {
         let samples = names.isEmpty ? [] : shelf.samples()
         warnings += found.search.found.flatMap { doubts(about: $0, samples) }
         if source.request.time == nil, shelf.hasChoice {
-            warnings += found.search.found.compactMap { newerCopy(than: $0, among: source.listed) }
+            let elsewhere = source.listed.filter { !$0.location.hasPrefix(source.request.source) }
+            warnings += found.search.found.compactMap { newerCopy(than: $0, among: elsewhere) }
         }
     }
 
