@@ -52,7 +52,7 @@ struct DataTests {
         }
         let (then, name) = ([claim, volume], ObjectName(claim))
         let named = Subject(name, .edit, then: claim, at: 1, now: newer)
-        for subject in [Subject(action: claim, nil, now: newer), named] {
+        for subject in [try Subject(action: claim, nil, now: newer), named] {
             #expect(try decide([subject], then: then, now: [newer]).losses.map(\.name) == [name])
             #expect(try decide([subject], then: then, now: [newer], prunes: true).losses.isEmpty)
             #expect(

@@ -14,14 +14,6 @@ extension Rewinder {
         guard now.controllerOwner?.kind != "Pod" else {
             return outcome.leaveOut(subject.name, "it ends with its pod; --as restores a copy")
         }
-        if let owner: ObjectName = now.controllerOwner.flatMap({ ObjectName($0, of: now) }),
-            owner.kind.custom != nil, rewind.newVolumes[subject.name]?.isMove == false
-        {
-            let warning: String =
-                "\(owner) keeps its present status while its volumes are replaced; if its "
-                + "operator records a primary there, delete it first and restore the namespace"
-            if !outcome.consequences.contains(warning) { outcome.consequences.append(warning) }
-        }
         if subject.isNamed { claim.metadata = now.metadata }
         claim.asClaim.spec.resources = now.asClaim.spec.resources
         var pods: [Object] = users(of: subject.name)
