@@ -298,7 +298,8 @@ class Claims(VolumeTools, unittest.TestCase):
         kubectl("delete pvc --all")
         last = build("db-1")
         rewind = f"undo -n default --to {then} --prune -y"
-        for other, keeper in zip(claims, ("configmap/lock", "database.example.test/db"), strict=True):
+        keepers = "configmap/lock", "database.example.test/db"
+        for other, keeper in zip(claims, keepers, strict=True):
             self.assertIn(f"the state in {keeper}",
                           martlet(f"{rewind} --exclude pvc/{other}", check=False).err)
         uninstall(last)
