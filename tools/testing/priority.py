@@ -56,9 +56,10 @@ def order(candidates: Mapping[str, Candidate], changes: Sequence[Sequence[str]],
                 left -= candidates[name].seconds
     # A long or lone job would never fit into the end of a run, so in its turn it starts earlier.
     kept = left = (1 - OLDER_SHARE) * spare
+    early: list[str] = []
     for name in ring:
-        if left > 0 and name not in chosen:
+        if left > 0 and name not in chosen[:newest_count]:
             left -= candidates[name].seconds
             if candidates[name].runs_alone or candidates[name].wall_seconds > kept / 3:
-                chosen.insert(newest_count, name)
-    return chosen + [name for name in ring if name not in chosen]
+                early.append(name)
+    return list(dict.fromkeys(chosen[:newest_count] + early + chosen + ring))
