@@ -169,8 +169,12 @@ class ProfileTests(unittest.TestCase):
         root = pathlib.Path(self.enterContext(tempfile.TemporaryDirectory()))
         for folder in "tools", "docs/reference":
             shutil.copytree(ROOT / folder, root / folder)
-        early, built = (set(re.findall(r"^  (--[\w-]+)", run([*command, "--help"]).out, re.M))
-                        for command in ([root / "tools/up"], [MARTLET, "up"]))
+
+        def flags(*command):
+            labels = re.findall(r"^  --[\w-]+(?:(?:, |/)--[\w-]+)*",
+                                run([*command, "--help"]).out, re.M)
+            return set(re.findall(r"--[\w-]+", " ".join(labels)))
+        early, built = flags(root / "tools/up"), flags(MARTLET, "up")
         self.assertEqual(early - {"--optimized"}, built - {"--version"})
         self.assertFalse((root / ".build").exists())
 
