@@ -44,11 +44,7 @@ package struct BackupReport: Sendable {
         let reader = try BackupReader(path)
         var progress = ProgressBar()
         defer { progress.finish() }
-        func next() throws -> Bytes? {
-            let (done, total) = reader.progress
-            progress.update(done: min(done, total), of: total)
-            return try reader.nextPiece()
-        }
+        func next() throws -> Bytes? { try progress.nextPiece(of: reader) }
         var contents: BackupContents?
         var found: Set<VolumePlace> = []
         while let member = try reader.nextMember() {

@@ -1,3 +1,4 @@
+import Backup
 import Basics
 import Glibc
 
@@ -31,6 +32,13 @@ package struct ProgressBar {
                 + String(repeating: ".", count: Self.width - full)
                 + "] \(percent)%  \(byteText(done)) of \(byteText(total)),"
                 + " \(byteText(done * 1000 / milliseconds))/s")
+    }
+
+    /// Draws how much of the backup has been read, and returns its next piece.
+    mutating func nextPiece(of reader: BackupReader) throws -> Bytes? {
+        let (done, total) = reader.progress
+        update(done: min(done, total), of: total)
+        return try reader.nextPiece()
     }
 
     /// Ends the line.

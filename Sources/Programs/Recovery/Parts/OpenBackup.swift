@@ -96,11 +96,7 @@ struct OpenBackupFile: OpenBackup {
         if salvages { try reader.salvage() }
         var progress = ProgressBar()
         defer { progress.finish() }
-        func next() throws -> Bytes? {
-            let (done, total) = reader.progress
-            progress.update(done: min(done, total), of: total)
-            return try reader.nextPiece()
-        }
+        func next() throws -> Bytes? { try progress.nextPiece(of: reader) }
         var wanted: Set<VolumePlace> = places
         func offer(_ place: VolumePlace, _ archive: @escaping BackupFile.Source) throws {
             guard wanted.contains(place) else { return }

@@ -20,11 +20,7 @@ struct BackupUnpacker {
     func run(_ reader: BackupReader, snapshot: String) throws -> BackupContents {
         var progress = ProgressBar()
         defer { progress.finish() }
-        func next() throws -> Bytes? {
-            let (done, total) = reader.progress
-            progress.update(done: min(done, total), of: total)
-            return try reader.nextPiece()
-        }
+        func next() throws -> Bytes? { try progress.nextPiece(of: reader) }
         try Files.makeDirectories(staging.pkiPath)
         var listed: BackupContents?
         var sizes: [VolumePlace: UInt64] = [:]

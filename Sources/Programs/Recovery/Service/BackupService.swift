@@ -57,14 +57,21 @@ package final class BackupService: Sendable {
     @Sendable package func run() async {
         async let _: Void = FileDuty(self).run()
         async let _: Void = RepositoryDuty(self).run()
+        var told: String?
         repeat {
             guard isOnDuty else { continue }
-            let seen = try? await onThread { [directory] in
-                let found = try BackupJournal.read(directory)
-                if found.accepted == found.requested { return found }
-                return try BackupJournal.update(directory) { $0.accepted = $0.requested }
+            do {
+                let seen = try await onThread { [directory] in
+                    let found = try BackupJournal.read(directory)
+                    if found.accepted == found.requested { return found }
+                    return try BackupJournal.update(directory) { $0.accepted = $0.requested }
+                }
+                journal.withLock { $0 = seen }
+                told = nil
+            } catch {
+                let message = "backups: \(error)"
+                if message != exchange(&told, with: message) { log.warning("\(message)") }
             }
-            if let seen { journal.withLock { $0 = seen } }
         } while (try? await Task.sleep(for: .seconds(1))) != nil
     }
 

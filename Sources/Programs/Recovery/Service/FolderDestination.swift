@@ -37,6 +37,8 @@ struct FolderDestination: BackupDestination {
                 try save(failure: message)
             }
         case .drop(let ids):
+            // Without the journal, nobody knows which of the remaining backups are damaged.
+            _ = try BackupJournal.read(directory)
             for id in ids { Files.remove("\(path)/\(id)") }
             try BackupJournal.update(directory) { $0.folder.forget(where: ids.contains) }
         case .verify(.backup(let id)):

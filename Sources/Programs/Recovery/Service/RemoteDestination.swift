@@ -50,6 +50,8 @@ struct RemoteDestination: BackupDestination {
             try list(replaced: id)
         case .drop(let ids):
             guard !ids.isEmpty else { return }
+            // Without the journal, nobody knows which of the remaining copies are damaged.
+            _ = try BackupJournal.read(folder.directory)
             let result = Result { for id in ids { try remote.delete(id + BackupRemote.suffix) } }
             try list()
             try result.get()

@@ -81,6 +81,8 @@ package struct VolumeListing: Sendable {
     /// - Parameter published: the backups of all servers.
     package func rows(published: [BackupListing.Entry]) throws -> (rows: [Row], problems: [String])
     {
+        // Without the journal, a damaged copy would count as good.
+        _ = try BackupJournal.read(directory)
         let entries = BackupListing.oldestFirst(
             try BackupListing.all(directory, published: published)
         ).reversed()
