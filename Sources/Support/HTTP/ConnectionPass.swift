@@ -77,7 +77,14 @@ public final class ConnectionPass: @unchecked Sendable {
         }
     }
 
-    private func cut() { channel?.closeAtOnce() }
+    /// Closes the socket beneath TLS. A close through TLS starts a timer, which would keep the
+    /// connection's buffers for five seconds after its claim has ended.
+    private func cut() {
+        guard let channel else { return }
+        let tls = try? channel.pipeline.syncOperations.context(
+            handlerType: NIOSSLServerHandler.self)
+        if let tls { tls.close(promise: nil) } else { channel.close(promise: nil) }
+    }
 }
 
 extension Channel {
