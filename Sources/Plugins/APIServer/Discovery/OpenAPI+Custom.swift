@@ -34,7 +34,7 @@ extension OpenAPI {
             if key == "metadata" {
                 property = version == .v2 ? reference(metadata) : ["allOf": [reference(metadata)]]
             }
-            property["description"] = Descriptions.of("*", field: key).map { .string($0) }
+            property["description"] = Descriptions.ofEveryKind(field: key).map { .string($0) }
             schema.set(property, at: "properties", key)
         }
     }

@@ -147,16 +147,15 @@ package struct OpenAPI {
             properties["kind"] = ["type": "string"]
         }
         for field in message.properties { properties[field.name] = property(field) }
-        let name: String = message.shortName
         for key in properties.keys {
-            let common: String? = message.isKind ? Descriptions.of("*", field: key) : nil
-            if let text = Descriptions.of(name, field: key) ?? common {
+            let common: String? = message.isKind ? Descriptions.ofEveryKind(field: key) : nil
+            if let text = Descriptions.of(message, field: key) ?? common {
                 properties[key]?["description"] = .string(text)
             }
         }
         var json: JSON = ["type": "object"]
         if version == .v2 || !properties.isEmpty { json["properties"] = .object(properties) }
-        json["description"] = Descriptions.of(name).map(JSON.string)
+        json["description"] = Descriptions.of(message).map(JSON.string)
         if Self.atomicMessages.contains(message.name) { json["x-kubernetes-map-type"] = "atomic" }
         let required = message.properties.filter(\.isRequired).map { JSON.string($0.name) }
         if !required.isEmpty { json["required"] = .array(required) }
