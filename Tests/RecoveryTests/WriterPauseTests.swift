@@ -55,8 +55,14 @@ struct WriterPauseTests {
         }
     }
 
-    private func user(_ volumes: [String], _ annotations: [String: String] = [:]) -> VolumeUser {
+    private func user(
+        _ volumes: [String], _ annotations: [String: String] = [:], owner: JSON? = nil
+    ) -> VolumeUser {
         var pod: JSON = ["metadata": ["name": "p", "namespace": "n"]]
+        if let owner {
+            let reference: JSON = ["kind": owner, "uid": owner, "controller": true]
+            pod.set([reference], at: "metadata", "ownerReferences")
+        }
         for (key, value) in annotations {
             pod.set(.string(value), at: "metadata", "annotations", "martlet.io/backup-" + key)
         }
@@ -73,6 +79,18 @@ struct WriterPauseTests {
             VolumeUser.groups(of: ["a", "b", "c", "d", "e"], users: users) == [
                 ["a", "b", "c", "e"], ["d"],
             ])
+    }
+
+    @Test func theMembersOfOneSetAreCopiedTogether() {
+        let users = [
+            user(["a", "b"], owner: "StatefulSet"), user(["c"], owner: "StatefulSet"),
+            user(["d"], ["before": "sync"], owner: "StatefulSet"),
+            user(["e"], owner: "Cluster"), user(["f"], owner: "Cluster"),
+            user(["g"], owner: "ReplicaSet"), user(["h"], owner: "ReplicaSet"),
+            user(["i"]), user(["j"]),
+        ]
+        let sets = VolumeUser.sets(of: "abcdefghij".map { "\($0)" }, users: users)
+        #expect(sets.map { $0.joined() } == ["abc", "d", "ef", "g", "h", "i", "j"])
     }
 
     @Test func annotationsNameCommands() {

@@ -91,13 +91,15 @@ package final class VolumeCopier: Sendable {
         try recoverOnce()
         let names = try Files.volumeNames(in: storage).filter { !skipping.contains($0) }
         restless.withLock { $0 = $0.filter { names.contains($0.key) } }
-        for group in VolumeUser.groups(of: names, users: try pods.users()) {
+        let users = try pods.users()
+        let groups = VolumeUser.groups(of: names, users: users)
+        for set in mode == .consistent ? VolumeUser.sets(of: names, users: users) : groups {
             var current = ""
-            try copy(group, mode, check: check) { event in
+            try copy(groups.filter { set.contains($0[0]) }, mode, check: check) { event in
                 if case .begin(let name) = event { current = name }
-                guard case .end(var outcome) = event, group.count > 1 else {
-                    return try emit(event)
-                }
+                guard case .end(var outcome) = event,
+                    let group = groups.first(where: { $0.contains(current) }), group.count > 1
+                else { return try emit(event) }
                 outcome.companions = group.filter { $0 != current }
                 try emit(.end(outcome))
             }
@@ -110,17 +112,18 @@ package final class VolumeCopier: Sendable {
     }
 
     private func copy(
-        _ group: [String], _ mode: VolumeMode, check: @escaping () throws -> Void, emit: Emit
+        _ groups: [[String]], _ mode: VolumeMode, check: @escaping () throws -> Void, emit: Emit
     ) throws {
+        let group = Array(groups.joined())
         let users = try users(of: group)
         let isWritten = users.flatMap(\.containers).contains { !$0.written.isDisjoint(with: group) }
-        let hasHooks = users.contains { $0.before != nil || $0.after != nil || $0.problem != nil }
+        let hasHooks = users.contains(where: \.hasHooks)
         guard mode == .consistent, isWritten || !hasHooks else {
             return try copyLive(group, users, excuse: nil, emit: emit)
         }
         let sent = hasHooks ? [:] : try copyWhileIdle(group, isWritten: isWritten, emit: emit)
         if sent.count < group.count {
-            try copyAtOneInstant(group, sent: sent, check: check, emit: emit)
+            try copyAtOneInstant(groups, sent: sent, check: check, emit: emit)
         }
     }
 
@@ -205,10 +208,12 @@ package final class VolumeCopier: Sendable {
         sent.contains { survey($0.key)?.fingerprint != $0.value }
     }
 
-    /// Mirrors the volumes that are not `sent` yet, and sends the mirrors.
+    /// Mirrors the volumes that are not `sent` yet, and sends the mirrors. If the room or the pause
+    /// does not suffice for all groups together, each gets an instant of its own.
     private func copyAtOneInstant(
-        _ group: [String], sent: [String: Int?], check: @escaping () throws -> Void, emit: Emit
+        _ groups: [[String]], sent: [String: Int?], check: @escaping () throws -> Void, emit: Emit
     ) throws {
+        let group = Array(groups.joined())
         let names = group.filter { sent[$0] == nil }
         let scratch: String = "\(storage)/\(Self.scratchPrefix)\(UInt64.random(in: 0 ... .max))"
         var claim: DiskClaim?
@@ -235,9 +240,20 @@ package final class VolumeCopier: Sendable {
                 .map { $0.adding(early) }
             }
             outcomes = outcomes.map { $0.adding(late) }
+            if groups.count > 1, let torn = outcomes.first(where: { $0.state == .changed }) {
+                throw CommandError(torn.problem ?? "a volume has changed")
+            }
         } catch {
             discard()
             try check()
+            guard groups.count == 1 else {
+                Logger.process.warning("\(group) are copied pod by pod: \(error)")
+                for one in groups where one.contains(where: names.contains) {
+                    let own = sent.filter { one.contains($0.key) }
+                    try copyAtOneInstant([one], sent: own, check: check, emit: emit)
+                }
+                return
+            }
             let excuse: String = "no copy as of one instant could be made: \(error)"
             return try copyLive(group, try users(of: group), sent: sent, excuse: excuse, emit: emit)
         }

@@ -29,6 +29,9 @@ package struct VolumeUser: Sendable {
     /// `NAMESPACE/NAME`
     let name: String
     let uid: String
+    /// The uid of the StatefulSet or operator's object that controls it. The pods of one may be the
+    /// members of a replicated database.
+    private let memberOf: String?
     let containers: [Container]
     package private(set) var before: Hook?
     package private(set) var after: Hook?
@@ -38,10 +41,17 @@ package struct VolumeUser: Sendable {
 
     var volumes: Set<String> { Set(containers.flatMap(\.volumes)) }
 
+    var hasHooks: Bool { before != nil || after != nil || problem != nil }
+
     /// - Parameter links: the entry of `storage` for each of the pod's volumes that has one.
     package init(pod: JSON, links: [String: String]) {
         func text(_ field: String) -> String { pod.path("metadata", field)?.stringValue ?? "" }
         (name, uid) = ("\(text("namespace"))/\(text("name"))", text("uid"))
+        let owner: JSON? = pod.path("metadata", "ownerReferences")?.elements.first {
+            $0["controller"] == .bool(true)
+                && !["ReplicaSet", "Job", "Node"].contains($0["kind"]?.stringValue ?? "")
+        }
+        memberOf = owner?["uid"]?.stringValue
         let specs: [JSON] = ["containers", "initContainers", "ephemeralContainers"].flatMap {
             pod.path("spec", $0)?.elements ?? []
         }
@@ -101,8 +111,22 @@ package struct VolumeUser: Sendable {
     /// Groups the volumes so that those of one pod are copied together: a database may keep its
     /// log on another volume than its tables.
     package static func groups(of volumes: [String], users: [VolumeUser]) -> [[String]] {
+        groups(of: volumes, joining: users.map(\.volumes))
+    }
+
+    /// Like `groups`, and also joins the members of one set, unless they have their own commands.
+    /// No crash leaves a standby ahead of its primary, so a database may not recover from that.
+    package static func sets(of volumes: [String], users: [VolumeUser]) -> [[String]] {
+        let members: [VolumeUser] = users.filter { $0.memberOf != nil && !$0.hasHooks }
+        let sets = Dictionary(grouping: members, by: \.memberOf).values.map {
+            Set($0.flatMap(\.volumes))
+        }
+        return groups(of: volumes, joining: users.map(\.volumes) + sets)
+    }
+
+    private static func groups(of volumes: [String], joining uses: [Set<String>]) -> [[String]] {
         var groups: [Set<String>] = volumes.map { [$0] }
-        for used in users.map(\.volumes) {
+        for used in uses {
             let joined = Set(groups.filter { !$0.isDisjoint(with: used) }.joined())
             groups = groups.filter { $0.isDisjoint(with: used) } + (joined.isEmpty ? [] : [joined])
         }
