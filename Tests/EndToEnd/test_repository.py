@@ -8,16 +8,17 @@ import re
 import shutil
 import subprocess
 import tempfile
+import time
 import unittest
 
 from cluster import MARTLET, Cluster, run, wait_for
 from hosts import Lan
 from network import require_isolated_root
-from pods import resource
+from pods import container, mount, resource
 from repository import at_rest, back_up, health, listed
 from test_host_runbooks import CLAIM
 from test_join import PROCESS, long
-from test_restore_part import PATIENCE, create, user
+from test_restore_part import PATIENCE, create, user, workload
 
 PASSWORD = "plum-and-pear"
 QUIET = "--disable", "proxy,dns,ingress"
@@ -204,6 +205,156 @@ class FolderTests(unittest.TestCase):
         wait_for("a refusal", lambda: "of another cluster" in martlet(restore, check=False).err)
         self.assertIn("warning: this is a backup of another cluster",
                       wait_for("the node", lambda: martlet(restore + " repository").out))
+
+
+@long
+class MishapTests(unittest.TestCase):
+    """Each test has a cluster of its own with one backup, and judges by the claim's bytes."""
+
+    def setUp(self):
+        require_isolated_root()
+        self.folder = pathlib.Path(self.enterContext(tempfile.TemporaryDirectory()))
+        self.repository, self.data = self.folder / "repository", self.folder / ".martlet"
+        (self.folder / "key").write_text(PASSWORD)
+        self.key = f"--backup-password-file={self.folder}/key"
+        self.start(f"--backup-repository={self.repository}", "--backup-every=0")
+        add_volume(self.cluster)
+        self.first, self.first_pack = self.write_and_back_up()
+
+    def start(self, *flags):
+        self.cluster = self.enterContext(contextlib.closing(Cluster(
+            self.data, replicas=1, nodes=2, flags=[*PROCESS, *QUIET, self.key, *flags])))
+        self.cluster.up()
+
+    def martlet(self, words, **options):
+        return run([MARTLET, *words.split()], cwd=self.folder, timeout=PATIENCE, **options)
+
+    def file(self):
+        name = self.cluster.get_json("pvc", "data")["spec"]["volumeName"]
+        return pathlib.Path(self.cluster.get_json("pv", name)["spec"]["local"]["path"], "rows")
+
+    def packs(self):
+        return {pack: pack.stat().st_size for pack in self.repository.glob("data/*/*")}
+
+    def write_and_back_up(self, size=4 << 20):
+        """Returns the new content, and the largest file that its backup has added."""
+        content, before = os.urandom(size), self.packs()
+        self.file().write_bytes(content)
+        self.martlet("backup now")
+        return content, max(self.packs().keys() - before, key=self.packs().get)
+
+    def damage(self, pack):
+        with pack.open("r+b") as file:
+            file.seek(pack.stat().st_size // 2)
+            file.write(b"bad spot")
+
+    def restores(self, content):
+        self.file().write_text("lost")
+        self.martlet("backup restore --yes --claim default/data")
+        self.assertTrue(self.file().read_bytes() == content)
+
+    def test_a_repository_that_is_gone_has_no_good_copy(self):
+        away = self.repository.rename(self.folder / "away")
+        self.repository.mkdir()
+        self.assertEqual(self.martlet(f"backup verify {self.repository}", check=False).code, 1)
+        self.assertFalse(health(self.martlet)["healthy"])
+        self.assertIn(" none ", self.martlet("volume list").out)
+        away.rename(self.repository)
+        self.martlet("backup now")
+        self.assertTrue(health(self.martlet)["healthy"], health(self.martlet))
+        self.restores(self.first)
+
+    def test_the_printed_remedy_ends_damage_that_no_backup_heals(self):
+        second, _ = self.write_and_back_up()
+        self.damage(self.first_pack)
+        self.assertEqual(self.martlet("backup verify repository", check=False).code, 1)
+        self.assertEqual(self.martlet("backup now", check=False).code, 3)
+        remedy = re.search("`(restic .*?)`", health(self.martlet)["detail"])[1]
+        run([*remedy.split(), "--no-cache", f"-p{self.folder}/key"])
+        self.martlet("backup now")
+        self.assertTrue(health(self.martlet)["healthy"], health(self.martlet))
+        self.restores(second)
+
+    def test_a_restored_cluster_does_not_build_on_the_damage_that_it_met(self):
+        second, pack = self.write_and_back_up()
+        self.cluster.stop()
+        shutil.rmtree(self.data)
+        self.damage(pack)
+        self.start(f"--restore={self.repository}")
+        self.assertTrue(self.file().read_bytes() == self.first)
+        self.file().write_bytes(second)
+        self.assertIn(self.martlet("backup now", check=False).code, (0, 3))
+        self.restores(second)
+
+    def test_a_directory_that_was_rolled_back_restores_its_own_backup(self):
+        self.cluster.stop()
+        run(["cp", "-a", str(self.data), f"{self.folder}/earlier"])
+        self.cluster.up()
+        create(self.cluster, "default", *(resource("ConfigMap", f"c{n}") for n in range(200)))
+        self.write_and_back_up()
+        self.cluster.stop()
+        shutil.rmtree(self.data)
+        (self.folder / "earlier").rename(self.data)
+        self.cluster.up()
+        self.restores(self.write_and_back_up()[0])
+
+    def test_the_preview_names_a_newer_copy_in_a_file(self):
+        second = int(time.time())
+        wait_for("a later instant", lambda: time.time() > second + 1)
+        self.martlet("backup save newer.backup --with-volumes")
+        self.assertRegex(self.martlet("backup restore --claim default/data --dry-run").out,
+                         "newer good copy.*newer.backup")
+
+    def test_nothing_is_good_or_dropped_without_the_journal(self):
+        [oldest] = self.data.glob("backups/*.backup")
+        (self.data / "backup-journal.json").write_text("{")
+        for words in "volume list", "backup now", "status":
+            done = self.martlet(words, check=False)
+            self.assertEqual(done.code, 1, done)
+            self.assertIn("backup-journal.json is damaged", done.out + done.err)
+        self.martlet("config unset backup-repository")
+        self.martlet("config set backup-keep 1")
+        self.martlet("config set backup-every 1s")
+        wait_for("more backups", lambda: len(list(self.data.glob("backups/*.backup"))) > 3)
+        self.assertTrue(oldest.exists())
+
+    def test_the_members_of_a_set_share_an_instant_unless_its_pause_is_too_short(self):
+        # The two take turns, so at any instant their counts differ by one at most.
+        script = """me=${NAME#db-}; n=0; while :; do
+            until [ -e /turns/$me ]; do sleep 0.01; done
+            echo $((n += 1)) >>/data/rows; mv /turns/$me /turns/$((1 - me)); done"""
+        turns = pathlib.Path(self.enterContext(tempfile.TemporaryDirectory()))
+        turns.chmod(0o777)
+        (turns / "0").touch()
+        self.cluster.kubectl("cordon", "node-2")
+        pod = {"terminationGracePeriodSeconds": 1, "containers": [container(
+            script, volumeMounts=[mount("data", "/data"), mount("turns", "/turns")],
+            env=[{"name": "NAME", "valueFrom": {"fieldRef": {"fieldPath": "metadata.name"}}}])],
+            "volumes": [{"name": "turns", "hostPath": {"path": str(turns)}}]}
+        create(self.cluster, "default", workload(
+            "StatefulSet", "db", pod, replicas=2,
+            volumeClaimTemplates=[{"metadata": {"name": "data"}, "spec": CLAIM}]))
+        wait_for("rows", lambda: self.cluster.kubectl("exec", "db-1", "--", "cat", "/data/rows"))
+        self.martlet("backup now")
+        for n in "01":
+            self.martlet(
+                f"backup extract repository {self.key} --claim default/data-db-{n} --to {n}")
+        first, second = (len((self.folder / n / "rows").read_text().split()) for n in "01")
+        self.assertIn(first - second, (0, 1))
+        self.cluster.kubectl("annotate", "pod", "db-1", "martlet.io/backup-pause=1ms")
+        wait_for("one good and one torn copy", lambda: re.search(
+            "(?s)db-0 on node-1: saved.*db-1 on node-1: changed",
+            self.martlet("backup save file --with-volumes", check=False).out))
+
+    def test_a_moved_volume_adds_nothing(self):
+        content, _ = self.write_and_back_up(24 << 20)
+        self.cluster.kubectl("delete", "pod", "app", "--grace-period=1")
+        [other] = {"node-1", "node-2"} - set(self.file().parts)
+        self.martlet(f"volume move default/data --to {other} --yes")
+        before = sum(self.packs().values())
+        self.martlet("backup now")
+        self.assertLess(sum(self.packs().values()) - before, len(content) / 100)
+        self.restores(content)
 
 
 @long

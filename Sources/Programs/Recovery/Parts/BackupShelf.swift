@@ -7,8 +7,9 @@ import Settings
 final class BackupShelf {
     /// Whose backups it gives.
     enum Owner {
-        /// The cluster in this data directory, and those from which it was restored.
-        case cluster(DataDirectory)
+        /// The cluster in this data directory, and those from which it was restored. `revision`
+        /// asks how far its store has come.
+        case cluster(DataDirectory, revision: () throws -> Int64)
         /// Whichever cluster has made the newest backup, leaving out these lines.
         case newest(without: Set<String>)
     }
@@ -19,6 +20,7 @@ final class BackupShelf {
     private let scratch: String
     private let known: [String: Damage]
     private var owner: (line: String, mark: String?)?
+    private var revision: (() throws -> Int64)?
     private var rest: ArraySlice<BackupCandidate> = []
     private var listing: RepositoryListing?
     /// The lines that were found to be the owner's, and those that were not.
@@ -44,7 +46,8 @@ final class BackupShelf {
             if let damage = entry.damage { all[Self.key(entry.location)] = damage }
         }
         switch owner {
-        case .cluster(let directory):
+        case .cluster(let directory, let revision):
+            self.revision = revision
             self.owner = (try BackupMaker(directory).line, try directory.clusterMark())
         case .newest(let lines): otherLines = lines
         }
@@ -99,14 +102,33 @@ final class BackupShelf {
             otherLines.formUnion(
                 all.filter { $0.rank.line != line && $0.rank.billion >= own }.map(\.rank.line))
         }
-        let own = all.filter { !otherLines.contains($0.rank.line) }
+        let own = try demotingAbandoned(all.filter { !otherLines.contains($0.rank.line) })
         guard !own.isEmpty else { throw NoneLeft() }
         let lost = own.filter {
             known[Self.key(source.location(of: $0))].map { $0.places == nil } ?? false
         }
         guard lost.count < own.count else { return own }
-        warnings = lost.map { "passed over \($0.name), which has failed its verification" }
+        warnings += lost.map { "passed over \($0.name), which has failed its verification" }
         return own.filter { !lost.contains($0) }
+    }
+
+    /// Ranks first, as the catalogue does, the backups that are ahead of a store that was rolled
+    /// back and has been backed up since.
+    private func demotingAbandoned(_ all: [BackupCandidate]) throws -> [BackupCandidate] {
+        guard request.time == nil, let reached = try revision?() else { return all }
+        let line = BackupRank.oldestFirst(all.filter { $0.rank.line == owner?.line }, by: \.rank)
+        guard let newest = line.last(where: { $0.rank.revision ?? 0 <= reached }) else {
+            return all
+        }
+        let abandoned = line.filter { $0.rank.revision ?? 0 > reached && $0.time < newest.time }
+        warnings += abandoned.suffix(1).map {
+            "passed over \($0.name), which is from before the store was rolled back"
+        }
+        return all.map { candidate in
+            var ranked = candidate
+            if abandoned.contains(candidate) { ranked.rank.revision = 0 }
+            return ranked
+        }
     }
 
     private func isOwn(_ backup: any OpenBackup) throws -> Bool {

@@ -75,7 +75,14 @@ package final class PartRecovery {
             try BackupShelf(
                 source.request, of: owner, listed: source.listed, salvages: false, scratch: scratch)
         }
-        let own = try shelf(.cluster(directory))
+        func revision() throws -> Int64 {
+            let list = try VolumeSwap(directory).call("GET", "/api/v1/persistentvolumes?limit=1")
+            guard let text = list.path("metadata", "resourceVersion")?.stringValue,
+                let revision = Int64(text)
+            else { throw CommandError("the server's list has no resourceVersion") }
+            return revision
+        }
+        let own = try shelf(.cluster(directory, revision: revision))
         let advice =
             "`martlet backup list REPOSITORY` shows them, and you can name one as the source"
         do {
