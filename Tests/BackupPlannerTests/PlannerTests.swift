@@ -101,6 +101,14 @@ struct RetentionTests {
         #expect(dropped(unknown) == ["2"])
     }
 
+    @Test func aRepositoryKeepsWhatARetryHasReplacedForAnHour() {
+        let old = [item(1, "ss", at: 0), item(2, "sc", at: 10)]
+        for (time, expected) in [(25, []), (hour + 10, ["2"])] {
+            let all = Catalogue(oldestFirst: old + [item(3, "ss", at: time)])
+            #expect(dropped(all, .repository, retried: ["2"]) == expected)
+        }
+    }
+
     @Test func aRepositoryKeepsTheLastCopyOfADeletedClaim() {
         #expect(dropped(catalogue("s", "ss", "ss", "s", "s"), .repository) == ["2", "4"])
     }

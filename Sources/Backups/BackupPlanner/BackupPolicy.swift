@@ -48,6 +48,11 @@ extension BackupPolicy {
             kept.formUnion(
                 firstOfPeriods(counted, catalogue) + lastOfDeletedClaims(catalogue, at: newest.time)
             )
+            // It was the newest until a moment ago, so a restore may be reading it.
+            let recent = series.filter {
+                retried.contains($0.id) && newest.time - $0.time < min(3_600, reachSeconds)
+            }
+            kept.formUnion(recent.suffix(8).map(\.id))
         }
         return series.map(\.id).filter { !kept.contains($0) }
     }
