@@ -22,6 +22,7 @@ NODE_COMPARE = "48 11512 38954 38995"
 REQUEST_COMPARE = "1476690472"
 DRILL = "1 2 16 18 29"
 LIVED_IN_UNDO = "9 282376"
+LIVED_IN_RESTORE = "301988"
 
 
 def one_by_one(simulator: str, seeds: str, flag: str = "--seed") -> str:
@@ -45,6 +46,8 @@ REPLAYS: list[tuple[str, str, Needs]] = [
       for seed in DRILL.split()),
     *((f"undo {seed}", f"tools/lived-in --campaign undo --seed {seed}", "root")
       for seed in LIVED_IN_UNDO.split()),
+    *((f"restore {seed}", f"tools/drill --lived-in --seed {seed}", "root")
+      for seed in LIVED_IN_RESTORE.split()),
 ]
 
 
