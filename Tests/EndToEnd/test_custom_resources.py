@@ -300,6 +300,13 @@ class CustomResources(unittest.TestCase):
         undo("a")
         undo("b")
 
+    def test_metric_series_end_with_their_definition(self):
+        self.read(self.define("Meter"))
+        wait_for("the series", lambda: b'resource="meters"' in self.read("/metrics"))
+        self.api.ask("DELETE", DEFINITIONS + "/meters.test.dev")
+        wait_for("their end", lambda: b'resource="meters"' not in self.read("/metrics"))
+        self.assertIn(b'resource="customresourcedefinitions"', self.read("/metrics"))
+
     def test_quota_and_namespace_deletion(self):
         self.api.create("/api/v1/namespaces", {"metadata": {"name": "brief"}})
         self.api.create("/api/v1/namespaces/brief/resourcequotas",

@@ -1,4 +1,5 @@
 import Basics
+import Kinds
 import Objects
 
 /// Counters behind `/metrics`, in upstream's names.
@@ -16,6 +17,11 @@ final class Metrics: MetricSource {
         func hash(into hasher: inout Hasher) {
             hasher.combine(resource)
             hasher.combine(code &* 16 &+ verb.utf8.count)
+        }
+
+        /// False once the definition of its kind has stopped serving it.
+        var isServed: Bool {
+            resource.isEmpty || Kinds.find(group: group, version: version, plural: resource) != nil
         }
 
         /// Labels in the order of the exposition.
@@ -37,6 +43,8 @@ final class Metrics: MetricSource {
     ]
 
     private let durations: Locked<[Key: Histogram]> = Locked([:])
+    /// That of the kind registry when a new series last displaced the outdated ones.
+    private let sweptGeneration: Locked<Int> = Locked(0)
     private let watches: Gauge = Gauge()
     private let inflight: Gauge = Gauge()
 
@@ -63,6 +71,11 @@ final class Metrics: MetricSource {
             isStream: verb == "WATCH" || verb == "CONNECT")
         return durations.withLock { all in
             if let known: Histogram = all[key] { return known }
+            // A server that nobody scrapes must forget them too.
+            let generation: Int = Kinds.registry.generation
+            if sweptGeneration.withLock({ exchange(&$0, with: generation) }) != generation {
+                all = all.filter { $0.key.isServed }
+            }
             let new = Histogram(Metrics.bounds)
             all[key] = new
             return new
@@ -72,6 +85,7 @@ final class Metrics: MetricSource {
     func write(to text: inout MetricsText) {
         let all: [Key: Histogram] = durations.withLock { $0 }
         for (key, histogram) in all.sorted(by: { $0.key.labels < $1.key.labels }) {
+            guard key.isServed else { continue }
             let labels: String = key.labels
             let count = String(histogram.cumulative.last ?? 0)
             text.sample(
