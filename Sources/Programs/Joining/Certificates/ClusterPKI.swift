@@ -108,8 +108,8 @@ package struct ClusterPKI {
                 isClient: true),
             now: now)
         let text = Kubeconfig(
-            layout: layout, caPEM: try directory.apiTrust(), admin: admin, servers: servers,
-            shared: try HostSettings.read(directory)?.sharedServer
+            layout: layout, caPEM: try directory.apiTrust(), admin: try admin.withSEC1Key(),
+            servers: servers, shared: try HostSettings.read(directory)?.sharedServer
         ).text
         try Files.save(directory.kubeconfigPath, text: text, mode: 0o600)
     }
