@@ -1,3 +1,4 @@
+import Basics
 import Documents
 import Testing
 
@@ -16,6 +17,35 @@ struct CompatibilityTests {
         }
         let page = await cluster.ask("GET", "/metrics/slis").text
         #expect(page.contains(#"kubernetes_healthcheck{name="ping",type="livez"} 1"#))
+    }
+
+    @Test func aDeleteTakesNullForItsOptions() async throws {
+        let cluster = try await TestCluster()
+        for path in [C.configMaps + "/a", C.configMaps] {
+            try await cluster.create(C.configMaps, C.configMap("a"))
+            #expect(await cluster.ask("DELETE", path, bytes: Bytes("[]".utf8)).status == 400)
+            #expect(await cluster.ask("DELETE", path, bytes: Bytes("null\n".utf8)).status == 200)
+            #expect(await cluster.ask("GET", C.configMaps + "/a").status == 404)
+        }
+    }
+
+    @Test func anEmptyNamespaceListsAllAndNamesNoObject() async throws {
+        let cluster = try await TestCluster()
+        try await cluster.create("/api/v1/namespaces", ["metadata": ["name": "configmaps"]])
+        try await cluster.create(C.configMaps, C.configMap("a"))
+        let empty = "/api/v1/namespaces//"
+        #expect(await cluster.ask("DELETE", empty + "configmaps").status == 405)
+        for rest in ["nodes", "status", "configmaps/a", "namespaces/default/configmaps"] {
+            #expect(await cluster.ask("GET", empty + rest).status == 404, "\(rest)")
+        }
+        // Further slashes mean nothing anywhere else.
+        var random = SeededRandom(seed: 1)
+        for _ in 0..<50 {
+            let gaps = (0..<5).compactMap { _ in ["/", "//", "///"].randomElement(using: &random) }
+            let path = zip(gaps, ["api", "v1", "namespaces", "configmaps", ""]).map { $0 + $1 }
+            let kind = await cluster.ask("GET", path.joined()).json["kind"]?.stringValue
+            #expect(kind == (gaps[3] == "/" ? "Namespace" : "ConfigMapList"), "\(path)")
+        }
     }
 
     @Test func storageVersionHashesAreThoseOfKubernetes() async throws {

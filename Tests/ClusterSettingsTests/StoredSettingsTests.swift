@@ -94,6 +94,18 @@ private func texts(_ values: SettingValues) -> [String] { Setting.allCases.map(v
         for (name, kept) in former { #expect(texts(stored.values(on: name)) == kept) }
     }
 
+    @Test(arguments: ["", "true"], ["", "true"])
+    func onlyTheFirstServerDecidesOnTheLifeOfTokens(first: String, later: String) {
+        var stored = StoredSettings()
+        for (name, text) in [("a", first), ("b", later)] {
+            var server = Server(name)
+            server.flags.inherited[.extendPodTokens] = text
+            server.start(in: &stored)
+            #expect(stored.values.text(.extendPodTokens) == first)
+        }
+        #expect(stored.own.isEmpty && stored.history.isEmpty)
+    }
+
     @Test func aRemoteNeverLacksItsRecipient() throws {
         var stored = StoredSettings()
         #expect(throws: SettingError.self) {

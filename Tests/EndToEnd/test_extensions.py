@@ -337,7 +337,9 @@ class Extensions(PodTools, unittest.TestCase):
         echoes = f"{base}/namespaces/{self.namespace}/echoes"
         for query in "", "?watch=1":
             _, echo = user.ask("GET", echoes + query, headers={
-                "X-Remote-Group": "system:masters", "Connection": "x-remote-user"})
+                "X-Remote-Group": "system:masters", "Connection": "x-remote-user",
+                "X-Forwarded-For": "192.0.2.1"})
+            self.assertIn(["x-forwarded-for", "192.0.2.1, 127.0.0.1"], echo["headers"])
             self.assertIn("front-proxy-client", str(echo["peer"]["subject"]))
             self.assertIn(["x-remote-user", f"system:serviceaccount:{self.namespace}:user"],
                           echo["headers"])

@@ -135,6 +135,7 @@ class Release05Tests(Release03Tests):
             return run([MARTLET, "config", *words, "--data-dir", cluster.directory]).out.strip()
 
         # The stored settings take a change, and the upgrade itself has made none.
+        self.assertEqual(config("get", "extend-pod-tokens"), "")
         config("set", "history-retention", "7h")
         self.assertEqual(config("get", "history-retention"), "7h")
         stored, for_hosts = (json.loads(cluster.etcdctl(

@@ -164,6 +164,7 @@ class SeveralHosts(unittest.TestCase):
         server.start("server", "--cluster-init", *PROCESS, "--api-address", API,
                      "--address-pool=192.0.2.112/30").ready()
         agent.join("agent", server, *PROCESS).ready()
+        self.assertEqual(config(server, "get", "extend-pod-tokens").out, "true\n")
         self.assertIn("run this on a server", config(agent, "get", check=False).err)
         for key in "api-address", "address-pool":
             self.assertIn("of node a1", config(server, "set", key, agent.address, check=False).err)

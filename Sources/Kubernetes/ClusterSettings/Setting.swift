@@ -2,7 +2,7 @@ import AddressRecords
 import Basics
 import PluginSettings
 
-/// One setting of a cluster. Its key is also the name of its flag.
+/// One setting of a cluster. Its key is also the name of its flag, if it has one.
 package enum Setting: String, Sendable, CaseIterable {
     case backupEvery = "backup-every"
     case backupKeep = "backup-keep"
@@ -19,6 +19,8 @@ package enum Setting: String, Sendable, CaseIterable {
     case historyRetention = "history-retention"
     case volumeTrashRetention = "volume-trash-retention"
     case podNetwork = "pod-network"
+    /// Has no flag. A new cluster begins with `true`.
+    case extendPodTokens = "extend-pod-tokens"
 
     package enum Syntax: Sendable {
         case duration, count, boolean, address, pool, podNetwork, repository, password
@@ -51,6 +53,7 @@ package enum Setting: String, Sendable, CaseIterable {
         case .historyRetention: (.duration, "24h")
         case .volumeTrashRetention: (.duration, "as history-retention")
         case .podNetwork: (.podNetwork, "vxlan")
+        case .extendPodTokens: (.boolean, "false")
         }
     }
 

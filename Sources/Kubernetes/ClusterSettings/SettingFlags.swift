@@ -12,7 +12,8 @@ package struct SettingFlags: Codable, Sendable, Equatable {
     private(set) var flags: [String: Flag] = [:]
     /// The keys of the flags that the latest start had.
     private var given: [String] = []
-    /// What the server did before it followed the cluster's settings.
+    /// What the server did before it followed the cluster's settings. For the server that founds a
+    /// cluster, what a new cluster begins with.
     package var inherited: SettingValues = [:]
 
     package init() {}

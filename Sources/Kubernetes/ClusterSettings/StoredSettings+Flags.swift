@@ -9,8 +9,11 @@ extension StoredSettings {
     ) {
         let isNew = servers[server]?.id != id
         if isNew {
+            // Only the founder decides on the life of tokens, and only once.
+            var inherited = remembered.inherited
+            if !servers.isEmpty { inherited[.extendPodTokens] = nil }
             servers[server] = Server(id: id)
-            adopt(remembered.inherited, of: server)
+            adopt(inherited, of: server)
         }
         let author = "flags of \(server)"
         var changes: SettingValues = [:]

@@ -59,6 +59,14 @@ package final class ServerSettings: Sendable {
     /// Without end while the setting is not known.
     package var historySeconds: UInt64 { current.withLock { $0 }?.historySeconds ?? .max }
 
+    /// Reads the store before `begin`, because nodes ask for tokens as soon as the port is open.
+    /// If that fails, a pod gets the shorter token rather than none.
+    package func extendsPodTokens() async -> Bool {
+        if let values = current.withLock({ $0 }) { return values.has(.extendPodTokens) }
+        guard var stored = try? await settings.read() else { return false }
+        return stored.take(flags, of: host).has(.extendPodTokens)
+    }
+
     /// Makes one attempt to get in step with the store, because a full disk must not hold up the
     /// start. Names each flag of this start that the cluster's setting overrules.
     package func begin(_ pipeline: WritePipeline) async {

@@ -38,6 +38,8 @@ package struct SettingsAtStart {
             // An earlier release kept no value for these flags, so they count as repeated.
             let former = known.overlaid(with: given.filter { $0.isRetention || $0 == .addressPool })
             for setting in Setting.allCases { flags.inherited[setting] = former.text(setting) }
+        } else if saved == nil, host == nil, !isJoining {
+            flags.inherited[.extendPodTokens] = "true"
         }
         let changes = isRestored ? given : flags.changes(in: given, known: known)
         self.changes = changes

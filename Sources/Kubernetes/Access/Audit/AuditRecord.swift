@@ -9,11 +9,12 @@ public final class AuditRecord {
     private let decision: AuditPolicy.Decision
     private var event: JSON = ["kind": "Event", "apiVersion": "audit.k8s.io/v1"]
 
-    /// Nil if the policy does not log the request.
+    /// Nil if the policy does not log the request. `source` is the connection's address, and
+    /// always ends the event's `sourceIPs`.
     public init?(
         _ log: AuditLog, id: @autoclosure () -> String, _ user: UserInfo, _ request: AccessRequest,
         version: String, uri: String,
-        userAgent: String?, source: String?
+        userAgent: String?, source: String?, forwardedFor: [String] = []
     ) {
         guard let decision = log.policy.decide(user, request) else { return nil }
         self.id = id()
@@ -24,7 +25,10 @@ public final class AuditRecord {
         event["requestURI"] = .string(uri)
         event["verb"] = .string(request.verb)
         event["user"] = user.json
-        event["sourceIPs"] = source.map { .array([.string($0)]) }
+        event["sourceIPs"] = source.map { source in
+            let all: [String] = forwardedFor.last == source ? forwardedFor : forwardedFor + [source]
+            return .array(all.map(JSON.string))
+        }
         event["userAgent"] = userAgent.map {
             .string($0.utf8.count <= 1024 ? $0 : String($0.prefix(1024)))
         }

@@ -45,10 +45,12 @@ final class AggregatedAPI: Sendable {
         _ request: HTTPRequest, _ info: RequestInfo, as user: UserInfo, _ writer: HTTPResponseWriter
     ) async throws(APIError) -> APIResponse? {
         let head: HTTPRequestHead = request.head
+        var headers: HTTPHeaders = FrontProxy.headers(head.headers, for: user)
+        headers.addForwardedAddress(head.remoteAddress)
         let passed = HTTPClientRequest(
             method: head.method,
             target: head.query.isEmpty ? head.path : "\(head.path)?\(head.query)",
-            headers: FrontProxy.headers(head.headers, for: user))
+            headers: headers)
         let isPlain: Bool = ["", "status", "scale"].contains(info.subresource)
         let mayStream: Bool =
             !isPlain || info.verb == "watch"

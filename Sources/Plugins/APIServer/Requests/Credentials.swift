@@ -46,7 +46,10 @@ extension HTTPHeaders {
         self[Self.protocolHeader] = kept.isEmpty ? nil : kept.joined(separator: ", ")
     }
 
-    private var subprotocols: [Substring] {
-        all(Self.protocolHeader).flatMap { $0.split(whereSeparator: { $0 == "," || $0 == " " }) }
+    var subprotocols: [Substring] { items(Self.protocolHeader) }
+
+    /// The items of a header that is a list of words.
+    func items(_ name: String) -> [Substring] {
+        all(name).flatMap { $0.split(whereSeparator: { $0 == "," || $0 == " " }) }
     }
 }

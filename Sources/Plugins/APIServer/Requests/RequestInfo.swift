@@ -22,6 +22,8 @@ struct RequestInfo: Sendable {
     var subresource = ""
     /// The path has the deprecated form `/api/v1/watch/…`.
     private(set) var hasWatchPrefix: Bool = false
+    /// The path has `namespaces//`, with which some clients ask for all namespaces.
+    private(set) var hasEmptyNamespace: Bool = false
 
     init(method: String, path: String, query: QueryParameters) {
         var trimmed = path
@@ -46,13 +48,34 @@ struct RequestInfo: Sendable {
             hasWatchPrefix = true
             parts = parts.dropFirst()
         }
+        if parts.first == "namespaces", parts.count > 1,
+            Self.hasEmptyPart(trimmed, after: parts.startIndex)
+        {
+            hasEmptyNamespace = true
+            parts = parts.dropFirst()
+        }
         readResource(Array(parts))
         if hasWatchPrefix { verb = "watch" } else { readVerb(method, query) }
     }
 
+    /// `index` counts from 0, and only the parts that are not empty.
+    private static func hasEmptyPart(_ path: String, after index: Int) -> Bool {
+        let text: Span<UInt8> = path.utf8.span
+        let slash = UInt8(ascii: "/")
+        var (ended, position): (Int, Int) = (0, 1)
+        while position + 1 < text.count {
+            if text[position] == slash, text[position - 1] != slash {
+                if ended == index { return text[position + 1] == slash }
+                ended += 1
+            }
+            position += 1
+        }
+        return false
+    }
+
     private mutating func readResource(_ parts: [String]) {
         var parts = parts
-        if parts[0] == "namespaces", parts.count > 1 {
+        if parts[0] == "namespaces", parts.count > 1, !hasEmptyNamespace {
             namespace = parts[1]
             let own = ["status", "finalize"]
             if parts.count > 2, !own.contains(parts[2]) { parts.removeFirst(2) }

@@ -46,6 +46,11 @@ final class ResourceTarget: Sendable {
         if info.hasWatchPrefix, !info.subresource.isEmpty || lacksNamespace && !info.name.isEmpty {
             throw .unknownPath
         }
+        if info.hasEmptyNamespace {
+            // Of the cluster-scoped kinds, upstream serves only the custom ones there.
+            let isServed: Bool = kind.isNamespaced ? info.name.isEmpty : kind.custom != nil
+            guard isServed else { throw .unknownPath }
+        }
         if info.connection != nil { return }
         if info.subresource.isEmpty {
             let needsName: Bool = info.verb == "update" || info.verb == "patch"

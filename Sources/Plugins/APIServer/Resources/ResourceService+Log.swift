@@ -42,7 +42,9 @@ extension ResourceService {
                 return nil
             }
             writer.onCancel { response.cancel() }
-            writer.start(status: 200, headers: ["content-type": "text/plain"])
+            var own: HTTPHeaders = ["content-type": "text/plain"]
+            own.auditID = headers.auditID
+            writer.start(status: 200, headers: own)
             while let bytes = try await response.next() { try await writer.write(bytes) }
             writer.finish()
         } catch let error as APIError {

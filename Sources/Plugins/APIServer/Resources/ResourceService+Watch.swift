@@ -24,9 +24,9 @@ extension ResourceService {
         }
         metrics.watchStarted()
         defer { metrics.watchEnded() }
+        guard let output: any WatchOutput = try await context.startWatch(on: writer) else { return }
         var session = WatchSession(
-            selection: selection, representer: initial.representer, writer: writer)
-        session.start()
+            selection: selection, representer: initial.representer, output: output)
         do {
             try await withTaskExecutorPreference(offLoop(if: initial.isLong)) {
                 try await session.sendInitial(&initial)
@@ -39,7 +39,7 @@ extension ResourceService {
         } catch {
             // The client is gone; there is nobody to tell.
         }
-        writer.finish()
+        await output.end()
     }
 
     /// In milliseconds.
@@ -67,7 +67,7 @@ extension ResourceService {
         _ watch: CacheWatch, _ session: inout WatchSession, from start: Int64,
         until deadline: MonotonicTime, sendsBookmarks: Bool
     ) async throws {
-        session.writer.onCancel { watch.cancel() }
+        session.output.onCancel { watch.cancel() }
         let timer: Task<Void, any Error> = Task {
             var now: MonotonicTime = .now()
             repeat {

@@ -22,11 +22,13 @@ final class ResourceService: Sendable {
     let metrics: Metrics
     let tunnels: AgentTunnels
     let representations: RepresentationCache
+    let extendsPodTokens: @Sendable () async -> Bool
 
     init(
         store: any Store, cache: ObjectCache, allocator: ServiceAllocator, pipeline: WritePipeline,
         access: AccessControl, dynamicAdmission: DynamicAdmission, metrics: Metrics,
-        tunnels: AgentTunnels, representations: RepresentationCache
+        tunnels: AgentTunnels, representations: RepresentationCache,
+        extendsPodTokens: @escaping @Sendable () async -> Bool
     ) {
         self.store = store
         self.cache = cache
@@ -37,6 +39,7 @@ final class ResourceService: Sendable {
         self.metrics = metrics
         self.tunnels = tunnels
         self.representations = representations
+        self.extendsPodTokens = extendsPodTokens
     }
 
     /// Tries of a write that loses against other writers before the client is told.

@@ -1,33 +1,23 @@
 import Basics
 import Documents
-import HTTP
 import ObjectCache
 import Objects
 
-/// Writes the events of one watch to its client, several in each write.
+/// Writes the events of one watch to its client, several in each write where it can.
 struct WatchSession {
     let selection: Selection
     var kind: ResourceKind { selection.kind }
     private var representer: Representer
     private var representation: Representation { representer.wanted }
-    let writer: HTTPResponseWriter
+    let output: any WatchOutput
     /// A table's columns go out with the first event only.
     private var hasSentHeaders: Bool = false
     private var out: Bytes = []
 
-    init(selection: Selection, representer: Representer, writer: HTTPResponseWriter) {
+    init(selection: Selection, representer: Representer, output: any WatchOutput) {
         self.selection = selection
         self.representer = representer
-        self.writer = writer
-    }
-
-    func start() {
-        writer.start(
-            status: 200,
-            headers: [
-                "content-type": representation.watchContentType,
-                "cache-control": "no-cache, private",
-            ])
+        self.output = output
     }
 
     /// An object that leaves the selection is shown as it last was, at the event's revision.
@@ -50,7 +40,7 @@ struct WatchSession {
             do { items = try await cursor.next() } catch { try await end(with: error) }
             let memo: TranscodingMemo? = representer.memo(count: items.count)
             for item in items {
-                if out.isEmpty, !cursor.isAtEnd {
+                if out.isEmpty, !cursor.isAtEnd, output.takesBatches {
                     out.reserveCapacity(APIResponse.partBytes + 32_000)
                 }
                 try await send("ADDED", item, memo)
@@ -83,7 +73,7 @@ struct WatchSession {
         } catch {
             try representation.appendEvent("ERROR", json: error.status, to: &out)
         }
-        if out.count >= APIResponse.partBytes { try await flush() }
+        if out.count >= APIResponse.partBytes || !output.takesBatches { try await flush() }
     }
 
     mutating func sendError(_ error: APIError) async throws {
@@ -119,6 +109,6 @@ struct WatchSession {
     mutating func flush() async throws {
         guard !out.isEmpty else { return }
         defer { out = [] }
-        try await writer.write(out)
+        try await output.write(out)
     }
 }

@@ -33,6 +33,8 @@ public final class APIServer: Sendable {
         public var tunnels: AgentTunnels.Options = AgentTunnels.Options()
         /// Signs ServiceAccount tokens. All servers of a cluster need the same one.
         public var tokenKey: TokenKey = TokenKey()
+        /// Whether the token that every pod gets is valid for a year, and not only for an hour.
+        public var extendsPodTokens: @Sendable () async -> Bool = { true }
         public var authenticators: [AccessControl.Authenticator] = []
         /// Identity providers and webhooks.
         public var externalAccess: (any ExternalAccess)?
@@ -120,7 +122,8 @@ public final class APIServer: Sendable {
             pipeline: pipeline,
             access: access, dynamicAdmission: extensions,
             metrics: metrics,
-            tunnels: tunnels, representations: options.representations ?? RepresentationCache())
+            tunnels: tunnels, representations: options.representations ?? RepresentationCache(),
+            extendsPodTokens: options.extendsPodTokens)
         customKinds = CustomKindCatalog(cache: cache, backends: backends, log: options.log)
         health = HealthChecks(store: store)
         documents = Documents()

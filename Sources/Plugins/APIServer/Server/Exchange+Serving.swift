@@ -27,7 +27,7 @@ extension Exchange {
         let api: AggregatedAPI? = try server.aggregatedAPI(for: info)
         if api == nil, plan.isOwnResource { return }
         skipResourceStages()
-        request.head.headers.removeCredentials()
+        prepareHeadersForHandler()
         let isBrief: Bool = info.isHealthCheck || (api == nil && info.isDocument)
         response = try await withTaskExecutorPreference(offLoop(if: !isBrief)) {
             () async throws(APIError) -> APIResponse? in
@@ -40,6 +40,12 @@ extension Exchange {
             return try await server.history(
                 request, info, query, Identity(info: user), audit?.touched)
         }
+    }
+
+    /// For a handler that may pass the request on, or that sends the response's head itself.
+    private func prepareHeadersForHandler() {
+        request.head.headers.removeCredentials()
+        if let id: String = audit?.record?.id { request.head.headers.auditID = id }
     }
 
     func resolve() -> Step {
@@ -86,7 +92,7 @@ extension Exchange {
         if !info.namespace.isEmpty, info.verb == "list" || info.verb == "watch" {
             try await server.checkPastVersion(info, query, target.kind, user)
         }
-        if plan.isStream { request.head.headers.removeCredentials() }
+        if plan.isStream { prepareHeadersForHandler() }
         let context = RequestContext(
             info: info, query: query, request: request, identity: Identity(info: user),
             representation: target.representation, kind: target.kind,
@@ -181,7 +187,7 @@ extension Exchange {
             return .wait
         }
         if response.isBare, target === plan.target, var headers: HTTPHeaders = plan.headers {
-            if let id: String = audit?.record?.id { headers.add("audit-id", id) }
+            if let id: String = auditID { headers.auditID = id }
             response.send(on: stream, headers: headers)
         } else {
             let finished: APIResponse = finished(response)
@@ -218,7 +224,7 @@ extension Exchange {
     private func finished(_ response: APIResponse) -> APIResponse {
         var named: APIResponse = response
         named.name(claim?.uids)
-        if let id: String = audit?.record?.id { named.headers.add("audit-id", id) }
+        if let id: String = auditID { named.headers.auditID = id }
         return target.map { named.encoded(as: $0.representation, $0.kind) } ?? named
     }
 }

@@ -103,6 +103,8 @@ final class Exchange: HTTPRequestReceiver, @unchecked Sendable {
     }
 
     var user: UserInfo { authenticated ?? plan.caller?.user ?? .anonymous }
+    /// Nil for a request that has brought none and is not logged.
+    var auditID: String? { audit?.record?.id ?? request.head.headers.auditID }
     var isOnLoop: Bool { stream.workQueue == nil || stream.eventLoop.inEventLoop }
     var action: AccessRequest { info.action(query, plan.target?.kind) }
 

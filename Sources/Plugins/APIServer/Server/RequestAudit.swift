@@ -41,7 +41,7 @@ final class RequestAudit {
 
     func begin(_ user: UserInfo, _ action: AccessRequest) {
         self.user = user
-        record = makeRecord(action, version: info.version)
+        record = makeRecord(action, version: info.version, id: head.headers.auditID)
         record?.add(.received, to: &events)
     }
 
@@ -59,14 +59,15 @@ final class RequestAudit {
     }
 
     private func makeRecord(
-        _ action: AccessRequest, version: String, shortensURI: Bool = false
+        _ action: AccessRequest, version: String, id: String? = nil, shortensURI: Bool = false
     ) -> AuditRecord? {
         let uri: String = head.query.isEmpty ? head.path : "\(head.path)?\(head.query)"
         var random = BufferedRandom()
         return AuditRecord(
-            log, id: Names.uid(using: &random), user, action, version: version,
+            log, id: id ?? Names.uid(using: &random), user, action, version: version,
             uri: shortensURI ? InputLimits.shortened(uri) : uri,
-            userAgent: head.headers.first("user-agent"), source: head.remoteAddress)
+            userAgent: head.headers.first("user-agent"), source: head.remoteAddress,
+            forwardedFor: head.headers.forwardedAddresses)
     }
 
     /// Writes the events of a history call's objects, which may be many, one object at a time.

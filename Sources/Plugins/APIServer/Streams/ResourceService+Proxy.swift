@@ -124,7 +124,7 @@ extension ResourceService {
         headers["x-forwarded-uri"] = head.path
         headers["x-forwarded-host"] = head.authority
         headers["x-forwarded-proto"] = "https"
-        if let address = head.remoteAddress { headers.add("x-forwarded-for", address) }
+        headers.addForwardedAddress(head.remoteAddress)
         let cookies: [String] = headers.all("cookie")
         if cookies.count > 1 { headers["cookie"] = cookies.joined(separator: "; ") }
         let request = HTTPClientRequest(

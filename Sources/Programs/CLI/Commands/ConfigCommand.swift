@@ -14,8 +14,8 @@ struct ConfigCommand: ParsableCommand {
         commandName: "config", abstract: "Show and change the cluster's settings.",
         discussion: """
             Backups, addresses, retention and the pod network are set for the whole cluster, and \
-            change without a restart. Each key is the name of a flag. Run this on a server, as the \
-            owner of its data directory.
+            change without a restart. Each key but extend-pod-tokens is the name of a flag. Run \
+            this on a server, as the owner of its data directory.
             """, subcommands: [Get.self, SetValue.self, Unset.self, History.self, Undo.self])
 
     struct Place: ParsableArguments {

@@ -45,6 +45,7 @@ public enum RequestBody {
     ) throws(APIError) -> DeleteOptions {
         if body.isEmpty { return DeleteOptions() }
         var raw = try parse(contentType: contentType, body, kind: "DeleteOptions").json
+        if raw.isNull { return DeleteOptions() }
         raw["apiVersion"] = nil
         let decoded = try conform(
             raw, apiVersion: "v1", kind: "DeleteOptions", fieldValidation: .ignore)
