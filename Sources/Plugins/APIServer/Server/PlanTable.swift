@@ -48,7 +48,10 @@ struct PlanKey: Sendable {
             let gap: Range<Int> = Self.placeOfName(in: head.path)
         else { return nil }
         var (authorization, accept): (String?, String?) = (nil, nil)
-        for field in head.headers.fields {
+        let fields: [HTTPHeaders.Field] = head.headers.fields
+        // Without the optimizer, an array's iterator allocates at each step.
+        for index in 0..<fields.count {
+            let field: HTTPHeaders.Field = fields[index]
             let name: String = field.name
             if name.hasSameBytes(as: "authorization") {
                 authorization = authorization ?? field.value
