@@ -1,6 +1,7 @@
 import Basics
 import HTTP
 import NIOCore
+import NIOPosix
 import TestSupport
 import Testing
 
@@ -151,6 +152,20 @@ struct GRPCTests {
             let error = #expect(throws: GRPCStatus.self) { try answer.get() }
             #expect(error?.code == .unavailable)
             nowhere.close()
+        }
+    }
+
+    @Test func `A channel passes over a server that hangs`() async throws {
+        try await withServer(router) { server, group in
+            let silent = try await ServerBootstrap(group: group)
+                .bind(host: "127.0.0.1", port: 0).get()
+            let port = try #require(silent.localAddress?.port)
+            let channel = channel(port, server.port, group: group)
+            let answer = await call(
+                channel, "/test.Service/Reverse", [1, 2], timeoutMilliseconds: 60_000)
+            #expect(answer == .success([2, 1]))
+            channel.close()
+            try await silent.close()
         }
     }
 

@@ -194,6 +194,20 @@ struct HTTP2Tests {
         #expect(lines.withLock { $0.count } == 1)
     }
 
+    /// etcdctl 3.6 ends with a GOAWAY that names its own stream. As DATA, that frame is a mistake.
+    @Test(arguments: [7, 0] as [UInt8])
+    func `A client that takes its leave causes no warning`(type: UInt8) async throws {
+        let lines = Locked([String]())
+        let log = Logger(lines: { line in lines.withLock { $0.append(line) } })
+        let preface = Bytes("PRI * HTTP/2.0\r\n\r\nSM\r\n\r\n".utf8)
+        let settings: Bytes = [0, 0, 0, 4, 0, 0, 0, 0, 0]
+        let frame: Bytes = [0, 0, 8, type, 0, 0, 0, 0, 0, 0, 0, 0, 1, 0, 0, 0, 0]
+        try await withServer(describing, log: log) { server, _ in
+            _ = try await exchangeRaw(preface + settings + frame, port: server.port)
+        }
+        #expect(lines.withLock { $0.isEmpty } == (type == 7))
+    }
+
     /// etcdctl 3.4 sends the endpoint as it was given to it.
     @Test func `An authority may be a whole URL`() async throws {
         try await withServer(describing) { server, group in

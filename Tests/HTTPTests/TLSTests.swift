@@ -1,5 +1,8 @@
 import Basics
 import HTTP
+import Logging
+import NIOCore
+import NIOPosix
 import Testing
 
 @Suite(.timeLimit(.minutes(10)))
@@ -108,5 +111,21 @@ struct TLSTests {
                 handler: describing)
             await tunnel?.waitUntilClosed()
         }
+    }
+
+    @Test func `A client that leaves during the handshake causes no warning`() async throws {
+        let lines = Locked<[String]>([])
+        let log = Logger(lines: { line in lines.withLock { $0.append(line) } })
+        let tls = try TestPKI().serverOptions(.none)
+        try await withServer(tls: tls, describing, log: log) { server, group in
+            let client = try await ClientBootstrap(group: group)
+                .connect(host: "127.0.0.1", port: server.port).get()
+            try await client.writeAndFlush(ByteBuffer(bytes: [0x16, 3, 1]))
+            try await client.close(mode: .output)
+            try await client.closeFuture.get()
+            // The server reports in the same turn of its loop in which it closes.
+            for loop in Array(group.makeIterator()) { try await loop.submit {}.get() }
+        }
+        #expect(!lines.withLock { $0 }.contains { $0.contains("TLS from") })
     }
 }

@@ -205,7 +205,7 @@ extension HTTP2Connection: HTTP2SessionDelegate {
     func goAwayReceived() { isGoingAway = true }
 
     func sentGoAway(errorCode: UInt32) {
-        if errorCode != HTTP2ErrorCode.none { complain("HTTP/2 error \(errorCode)") }
+        if errorCode != HTTP2ErrorCode.none, !isGoingAway { complain("HTTP/2 error \(errorCode)") }
     }
 
     func read(

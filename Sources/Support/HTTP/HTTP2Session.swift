@@ -351,6 +351,13 @@ private func setHTTP2Callbacks(_ callbacks: OpaquePointer?) {
         unsafe received(frame.pointee, owner(user).target)
         return 0
     }
+    unsafe nghttp2_session_callbacks_set_on_invalid_frame_recv_callback(callbacks) {
+        _, frame, _, user in
+        guard let frame = unsafe frame, let user = unsafe user else { return 0 }
+        // grpc-go's client takes its leave with the id of a stream of its own, which is invalid.
+        if unsafe frame.pointee.hd.type == typeGoAway { unsafe owner(user).target.goAwayReceived() }
+        return 0
+    }
     unsafe nghttp2_session_callbacks_set_on_frame_send_callback(callbacks) { _, frame, user in
         guard let frame = unsafe frame, let user = unsafe user else { return 0 }
         let header = unsafe frame.pointee.hd
