@@ -88,7 +88,9 @@ package struct SwapCheck: Sendable {
         let size: String = byteText(contents.bytesInUse)
         notes += contents.notes + ["the data converts at revision \(contents.revision), to \(size)"]
         let quota: UInt64 = member.options.quotaBytes
-        let more: UInt64 = QuotaAllowance.bytes(converting: folder + "/db", to: contents.bytesInUse)
+        let more: UInt64 = QuotaAllowance.bytes(
+            quota: quota, before: QuotaAllowance.bytesInUse(of: folder + "/db"),
+            after: contents.bytesInUse)
         if quota > 0, more > 0 { notes.append(QuotaAllowance.note(quota: quota, bytes: more)) }
         if quota > 0, contents.bytesInUse >= quota.saturatingAdd(more) {
             problems.add(
