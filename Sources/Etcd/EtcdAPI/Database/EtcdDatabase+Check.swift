@@ -33,7 +33,7 @@ extension EtcdDatabase {
                 path,
                 "\(bytes) bytes, which is not whole pages and a SHA-256: the file is cut off, or"
                     + " was copied from a member instead of made by `etcdctl snapshot save`"
-                    + " (--skip-hash-check takes it all the same)")
+                    + " (`martlet store import --skip-hash-check` takes it all the same)")
         }
         let computed = hash(descriptor, bytes: bytes - hashBytes)
         var stored = Bytes(repeating: 0, count: hashBytes)

@@ -58,6 +58,13 @@ struct StoreConnection {
     let group: MultiThreadedEventLoopGroup
     /// The data directory, if the store was found through it.
     let directory: DataDirectory?
+
+    /// What to call one of `endpoints`. Only a data directory lists them by replica.
+    func name(at index: Int) -> String {
+        let endpoint: GRPCChannel.Endpoint = endpoints[index]
+        guard directory == nil else { return "replica-\(index + 1)" }
+        return endpoint.unixPath ?? "\(endpoint.host):\(endpoint.port)"
+    }
     private let token: String?
 
     /// - Parameter owner: replaces the certificate that the options name.

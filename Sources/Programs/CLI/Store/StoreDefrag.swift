@@ -21,7 +21,7 @@ struct StoreDefrag: AsyncParsableCommand {
             var failures = 0
             for (index, endpoint) in connection.endpoints.enumerated() {
                 let failure: GRPCStatus? = await defragment(connection.channel(to: endpoint))
-                print("replica-\(index + 1): \(failure?.message ?? "defragmented")")
+                print("\(connection.name(at: index)): \(failure?.message ?? "defragmented")")
                 if failure != nil { failures += 1 }
             }
             if failures > 0 {

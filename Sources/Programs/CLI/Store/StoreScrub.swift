@@ -22,10 +22,10 @@ struct StoreScrub: AsyncParsableCommand {
             var failures = 0
             for (index, endpoint) in connection.endpoints.enumerated() {
                 switch await scrub(connection.channel(to: endpoint)) {
-                case .success(let text): print("replica-\(index + 1): \(text)")
+                case .success(let text): print("\(connection.name(at: index)): \(text)")
                 case .failure(let status):
                     failures += 1
-                    print("replica-\(index + 1): \(status.message)")
+                    print("\(connection.name(at: index)): \(status.message)")
                 }
             }
             if failures > 0 {
