@@ -61,4 +61,38 @@ import Testing
         }
         Issue.record("nobody leads in term \(cluster[1].raft.term)")
     }
+
+    @Test(arguments: [9, 25, 159, 160]) func aTransferWaitsForASlowDisk(syncTicks: Int) {
+        var cluster = TestCluster(voters: 3)
+        cluster[1].raft.campaign()
+        cluster.stabilize()
+        cluster[2].isDiskManual = true
+        _ = cluster[1].raft.propose([[1]])
+        _ = cluster[1].raft.transferLeadership(to: 2)
+        for _ in 0..<syncTicks {
+            cluster[1].raft.tick()
+            cluster.stabilize()
+        }
+        cluster[2].isDiskManual = false
+        cluster.persist(2, count: .max)
+        cluster.stabilize()
+        #expect(cluster[3].raft.leader == (syncTicks < 160 ? 2 : 1))
+        #expect(cluster[1].raft.transferee == 0)
+    }
+
+    @Test(arguments: [25, 170]) func aLearnerWithASlowDiskCatchesUp(syncTicks: Int) {
+        var cluster = TestCluster(voters: 2, learners: 1)
+        cluster[1].raft.campaign()
+        cluster.stabilize()
+        cluster[3].isDiskManual = true
+        for round in 1...5 {
+            for _ in 0..<syncTicks {
+                _ = cluster[1].raft.propose([[1]])
+                cluster.stabilize()
+                cluster[1].raft.tick()
+            }
+            #expect(cluster[1].raft.progress[1].hasCaughtUp == (round == 5 && syncTicks == 25))
+            cluster.persist(3, count: .max)
+        }
+    }
 }

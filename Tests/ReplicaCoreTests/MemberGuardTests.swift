@@ -44,4 +44,11 @@ import Testing
         let answer = try leader().ask(.changeMembers(.set(twins)))
         #expect(answer.withLock { $0 } == .failure(.peerURLExists))
     }
+
+    @Test(arguments: [1, 70]) func aMemberThatHangsCanBeReplaced(ticks: Int) throws {
+        let fixture = try leader()
+        try fixture.tick(ticks) { [fixture.message(.heartbeatResponse(read: 0))] }
+        _ = try fixture.ask(.changeMembers(.replace(name: "replica-3")))
+        #expect(fixture.core.raft?.membership.contains(3) == (ticks == 1))
+    }
 }

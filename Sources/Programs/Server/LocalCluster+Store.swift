@@ -1,4 +1,5 @@
 import Host
+import ReplicaCore
 import Settings
 import Supervisor
 
@@ -10,5 +11,16 @@ extension LocalCluster {
         (shape.isStoreOnly, shape.nodeCount) = (true, 0)
         flags?.add("--store-only")
         say("note: this is a store without Kubernetes, so it runs with --store-only")
+    }
+
+    /// A replica with a conflicting log never becomes ready, and only a person can change that.
+    func conflictWarnings(_ layout: ClusterLayout) -> [String] {
+        layout.replicas.filter { replica in
+            let folder = ReplicaDirectory(directory.replicaPath(replica.number))
+            return folder.hasConflict && !Files.exists(folder.removal)
+        }.map {
+            "warning: \($0.name) has committed writes that its leader lacked, so the cluster waits"
+                + " until you choose a history; docs/runbooks/corrupt-disk.md"
+        }
     }
 }

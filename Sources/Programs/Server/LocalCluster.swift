@@ -139,6 +139,7 @@ package struct LocalCluster {
         var applying: Task<Void, Never>?
         defer { applying?.cancel() }
         var renewal = CertificateRenewal(directory: directory, issuedAt: .now())
+        var warned: Set<String> = []
         var supervisor = try Supervisor(
             program: try executablePath(), dataDirectory: directory.path,
             children: try children(layout, isSimulated: settings.kind == .simulated),
@@ -155,7 +156,12 @@ package struct LocalCluster {
                 say(readyLine(layout, isSimulated: settings.kind == .simulated))
                 if let manifests { applying = Task { await manifests.run() } }
             },
-            upkeep: { renewal.renewIfDue(now: .now()) })
+            upkeep: {
+                renewal.renewIfDue(now: .now())
+                for line in conflictWarnings(layout) where warned.insert(line).inserted {
+                    say(line)
+                }
+            })
         // Removing a container and its network takes far longer than ending a process.
         if settings.kind != .process { supervisor.agentStopMilliseconds = 60_000 }
         if settings.kind != .simulated { supervisor.acceptDraining() }

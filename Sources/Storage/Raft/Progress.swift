@@ -29,6 +29,8 @@ struct Progress: Sendable, Hashable {
     private var wasActive = false
     /// Heard of in this period or the last one.
     var isAround: Bool { isActive || wasActive }
+    /// Since it last answered this leader.
+    var silentTicks: Int = 0
     /// Commit index of the last append sent.
     private(set) var commitTold: UInt64 = 0
     /// Send an append even if it is empty: its answer shows whether earlier ones were lost.
@@ -37,6 +39,8 @@ struct Progress: Sendable, Hashable {
     private var isProbedInTick: Bool = false
     /// The member's clients wait until it knows that this entry is committed.
     private var awaited: UInt64 = 0
+    /// See `Raft.conflictingMembers`.
+    private(set) var hasConflict: Bool = false
 
     init(id: UInt64, next: UInt64) {
         self.id = id
@@ -109,9 +113,18 @@ struct Progress: Sendable, Hashable {
         isProbedInTick = true
     }
 
+    /// No answer of the member counts from now on, so nothing ends this pause.
+    mutating func conflicts() {
+        forget()
+        becomeProbe(next: next)
+        hasConflict = true
+        (isPaused, isActive, wasActive) = (true, false, false)
+    }
+
     /// The member does not have any more what it acknowledged. What that committed stays so.
     mutating func forget() {
         match = 0
+        hasConflict = false
         catchUp.reset()
     }
 
@@ -164,12 +177,15 @@ struct Progress: Sendable, Hashable {
     }
 
     /// See `Raft.forgetTime`.
-    mutating func forgetTime() { (isActive, wasActive, isProbedInTick) = (true, true, false) }
+    mutating func forgetTime() {
+        (isActive, wasActive, isProbedInTick, silentTicks) = (true, true, false, 0)
+    }
 
     /// Counts a tick; after four election timeouts without a word from a member that was sent the
     /// whole snapshot, starts probing again.
     mutating func tick(commit: UInt64, electionTicks: Int) {
         isProbedInTick = false
+        silentTicks += 1
         if state == .replicate {
             catchUp.tick(match: match, commit: commit, electionTicks: electionTicks)
         } else {

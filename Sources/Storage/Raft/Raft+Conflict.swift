@@ -17,9 +17,28 @@ extension Raft {
         switch message.body {
         case .append(let prevIndex, let prevTerm, let entries, _):
             return log.contradicts(index: prevIndex, term: prevTerm)
-                || prevIndex < log.commit && entries.contains { log.contradicts($0) }
+                || prevIndex < log.lastIndex && entries.contains { log.contradicts($0) }
         case .installSnapshot(let meta): return log.contradicts(index: meta.index, term: meta.term)
         default: return false
         }
+    }
+
+    /// Somebody has voted twice, so an index and a term no longer identify an entry.
+    func isFromSecondLeader(_ message: Message) -> Bool {
+        switch message.body {
+        case .append, .heartbeat: message.term == term && leader != 0 && leader != message.from
+        default: false
+        }
+    }
+
+    /// The members that have acknowledged more than this leader's log held. Only those of release
+    /// 0.5 and earlier do, which cannot notice a conflict themselves. They count as down.
+    public var conflictingMembers: [UInt64] { peers.filter(\.hasConflict).map(\.id) }
+
+    /// A snapshot does not show which entries it stands for. An empty append names the first of
+    /// this term, which contradicts a member that has committed as far in an earlier term.
+    mutating func revealTermStart(to peer: Progress) {
+        guard peer.match < termStart, termStart <= log.stored.index else { return }
+        send(.append(prevIndex: termStart, prevTerm: term, entries: [], commit: 0), to: peer.id)
     }
 }

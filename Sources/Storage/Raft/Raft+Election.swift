@@ -35,10 +35,10 @@ extension Raft {
         }
         if electionElapsed >= configuration.electionTicksMin {
             electionElapsed = 0
-            transferee = 0
             checkQuorum()
             guard role == .leader else { return }
         }
+        ageTransfer()
         watchDisk()
         guard role == .leader else { return }
         advanceMembership()
@@ -161,6 +161,7 @@ extension Raft {
         }
         ballots = []
         appendOwn([Entry(term: term, index: log.lastIndex + 1, payload: [])])
+        termStart = log.lastIndex
         membershipBarrier = log.lastIndex
     }
 
@@ -168,6 +169,7 @@ extension Raft {
         output.abandonedReads += reads.tokens(of: id)
         reads = ReadBatches()
         peers = []
+        termStart = 0
         transferee = 0
     }
 

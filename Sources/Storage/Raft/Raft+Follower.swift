@@ -53,6 +53,12 @@ extension Raft {
             askForSnapshot(sender)
             return
         }
+        if let first = entries.first, first.index == log.commit {
+            // It was sent again to be compared, which has happened.
+            return takeAppend(
+                from: sender, prevIndex: first.index, prevTerm: first.term,
+                entries: Array(entries.dropFirst()), commit: commit)
+        }
         guard prevIndex >= log.commit else {
             // Old news. What is committed here agrees with every leader's log.
             sendAfterPersist(.appended(index: log.commit), to: sender)
@@ -71,7 +77,10 @@ extension Raft {
                 to: sender)
             return
         }
-        for entry in entries { takeEntry(entry) }
+        for entry in entries {
+            takeEntry(entry)
+            if hasConflict { return }
+        }
         let last = prevIndex + UInt64(entries.count)
         let commitBefore: UInt64 = log.commit
         log.commit(to: min(commit, Mutant.isOn(.appendCommitsAll) ? log.lastIndex : last))
@@ -93,6 +102,8 @@ extension Raft {
         if own != nil {
             truncate(from: entry.index)
         }
+        // The leader could apply this change, so its log must differ before it.
+        guard canApply(entry) else { return withdraw() }
         append(entry)
     }
 }

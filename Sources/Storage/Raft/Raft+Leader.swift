@@ -46,13 +46,16 @@ extension Raft {
     }
 
     mutating func stepLeader(_ message: Message) {
-        guard role == .leader else { return }
+        guard role == .leader, !peers.contains(where: { $0.id == message.from && $0.hasConflict })
+        else { return }
         if case .readIndex(let tokens) = message.body {
             reads.add(ReadBatches.Request(from: message.from, tokens: tokens))
             return
         }
         guard let slot = peers.firstIndex(where: { $0.id == message.from }) else { return }
         peers[slot].isActive = true
+        peers[slot].silentTicks = 0
+        prolongTransfer(for: peers[slot])
         switch message.body {
         case .appended(let index):
             takeAppended(slot, index: index)
@@ -67,9 +70,7 @@ extension Raft {
     }
 
     private mutating func takeAppended(_ slot: Int, index: UInt64) {
-        precondition(
-            index <= log.lastIndex,
-            "member \(peers[slot].id) acknowledged \(index) of \(log.lastIndex)")
+        guard index <= log.lastIndex else { return peers[slot].conflicts() }
         let isNews = peers[slot].accepted(index)
         if case .snapshot = peers[slot].state, peers[slot].match >= log.stored.index {
             peers[slot].becomeReplicate()
@@ -101,7 +102,10 @@ extension Raft {
         // Skips our own entries of terms that the member's log cannot hold at the hint.
         let end = min(hintIndex, log.lastIndex)
         let hint = log.lastIndex(upTo: end, ofTermAtMost: hintTerm)
-        peers[slot].rejected(index, hint: hint)
+        // An earlier term may have had two leaders (`isFromSecondLeader`). Then only the content
+        // of the member's last entry shows a conflict, so that entry is sent again.
+        let repeats: Bool = hint == hintIndex && hint > log.stored.index && hintTerm < term
+        peers[slot].rejected(index, hint: repeats ? hint - 1 : hint)
     }
 
     /// Commits what is durable at a quorum, if it is of our own term (figure 8 of the paper).

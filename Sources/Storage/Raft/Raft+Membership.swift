@@ -83,6 +83,12 @@ extension Raft {
         membershipBarrier = log.lastIndex
     }
 
+    func canApply(_ entry: Entry) -> Bool {
+        guard entry.kind == .membership else { return true }
+        let change: MembershipChange = Self.change(of: entry)
+        return change.isLeavingJoint || membership.accepts(change)
+    }
+
     /// Appends an entry, and lets it count if it changes the members.
     mutating func append(_ entry: Entry) {
         log.append(entry)

@@ -59,6 +59,7 @@ extension Raft {
         let compacted: UInt64? = Mutant.isOn(.compactedProbeSent) ? 0 : nil
         guard let prevTerm = log.term(peer.next - 1) ?? compacted else {
             if peer.next - 1 < log.stored.index {
+                revealTermStart(to: peer)
                 startSnapshot(slot)
             } else {
                 peers[slot].becomeRead()

@@ -4,8 +4,9 @@ extension Raft {
     /// Takes a message of another member.
     public mutating func step(_ message: Message) {
         precondition(message.to == id, "message for \(message.to) at \(id)")
-        guard message.from != id, !hasConflict else { return }
+        guard message.from != id, !hasConflict, message.isWellFormed else { return }
         guard !contradictsCommitted(message) else { return withdraw() }
+        guard !isFromSecondLeader(message) else { return isBlank ? () : withdraw() }
         guard admit(message) else { return }
         switch message.body {
         case .preVote(let index, let logTerm):

@@ -1,15 +1,34 @@
 extension Raft {
     /// Hands leadership to a voter once its log is complete; proposals wait meanwhile. Given up
-    /// after an election timeout. Returns whether it was begun.
+    /// after an election timeout, or up to 16 while the voter answers and syncs what it lacks.
+    /// Returns whether it was begun.
     public mutating func transferLeadership(to member: UInt64) -> Bool {
         guard role == .leader, member != id, membership.voters.contains(member),
             let slot = peers.firstIndex(where: { $0.id == member })
         else { return false }
         if transferee == member { return true }
         transferee = member
-        electionElapsed = 0
+        (electionElapsed, transferTicks, transferIdleTicks) = (0, 0, 0)
         if peers[slot].match == log.lastIndex { sendTimeoutNow(to: member) }
         return true
+    }
+
+    /// A member has answered. Writes do not wait for one that lacks more than is in memory.
+    mutating func prolongTransfer(for peer: Progress) {
+        guard peer.id == transferee, peer.match < log.lastIndex, peer.next > log.offset,
+            peer.state == .replicate || peer.state == .probe
+        else { return }
+        transferIdleTicks = 0
+    }
+
+    mutating func ageTransfer() {
+        guard transferee != 0 else { return }
+        transferTicks += 1
+        transferIdleTicks += 1
+        let ticks: Int = configuration.electionTicksMin
+        if transferIdleTicks >= ticks || transferTicks >= ElectionTimeout.factorMax * ticks {
+            transferee = 0
+        }
     }
 
     /// The voter that would take over fastest: of those heard of lately, whoever lacks least.

@@ -41,11 +41,16 @@ public struct Raft: Sendable, Hashable {
     // Leader only
     /// The other members, by id.
     var peers: [Progress] = []
+    /// The index of the first entry of its term.
+    var termStart: UInt64 = 0
     var uncommittedBytes = 0
     /// No membership change is accepted before this entry is applied.
     var membershipBarrier: UInt64 = 0
     /// Whom leadership is being handed to; 0 for nobody. Proposals wait meanwhile.
     public internal(set) var transferee: UInt64 = 0
+    /// Since the transfer began, and since the transferee last answered while it caught up.
+    var transferTicks: Int = 0
+    var transferIdleTicks: Int = 0
     var disk = DiskWatch()
     var reads = ReadBatches()
     var lease = ReadLease()
@@ -136,6 +141,11 @@ public struct Raft: Sendable, Hashable {
     /// How far the other members are, by id; empty unless this is the leader.
     public var progress: [MemberProgress] {
         peers.map { MemberProgress($0, electionTicks: configuration.electionTicksMin) }
+    }
+
+    /// Whether this is a leader that the member has not answered for ten election timeouts.
+    public func isSilent(_ member: UInt64) -> Bool {
+        peers.contains { $0.id == member && $0.silentTicks >= 10 * configuration.electionTicksMin }
     }
 
     /// Term of an entry in memory, or of the one before the first; else nil.

@@ -78,8 +78,9 @@ struct RaftLog: Sendable, Hashable {
         return index <= commit ? other != term(index) : other < term(commit) ?? 0
     }
 
+    /// Also true if an entry here has the same index and term, and another content.
     func contradicts(_ entry: Entry) -> Bool {
-        guard entry.index > offset, entry.index <= commit else {
+        guard entry.index > offset, entry.index <= commit || term(entry.index) == entry.term else {
             return contradicts(index: entry.index, term: entry.term)
         }
         return entries[position(entry.index)] != entry

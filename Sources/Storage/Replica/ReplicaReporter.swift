@@ -34,7 +34,10 @@ public final class ReplicaReporter: Sendable {
     /// Why the replica does not serve current data; nil if it does. It names no key, user or peer.
     public var problem: String? {
         let status: ReplicaStatus = shared.status.withLock { $0 }
-        if status.hasConflict { return "conflict: it has committed writes that the leader lacks" }
+        if status.hasConflict {
+            return "conflict: it has committed writes that the leader lacks"
+                + " (docs/runbooks/corrupt-disk.md)"
+        }
         if let progress { return progress }
         if shared.isStopping { return "stopping" }
         if status.isWaitingForReplacement {

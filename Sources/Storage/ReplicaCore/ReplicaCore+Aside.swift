@@ -22,7 +22,7 @@ extension ReplicaCore {
     private var isQuorumWithSpaceUp: Bool {
         !cluster.isOutOfSpace
             && cluster.membership.isQuorum { voter in
-                !hasSpaceAlarm(voter) && (voter == memberID || environment.isUp(voter))
+                !hasSpaceAlarm(voter) && (voter == memberID || isResponsive(voter))
             }
     }
 
@@ -30,7 +30,7 @@ extension ReplicaCore {
     private var isSpare: Bool {
         !cluster.isOutOfSpace
             && cluster.membership.isQuorum { voter in
-                voter != memberID && !hasSpaceAlarm(voter) && environment.isUp(voter)
+                voter != memberID && !hasSpaceAlarm(voter) && isResponsive(voter)
             }
     }
 
@@ -104,7 +104,7 @@ extension ReplicaCore {
         guard let raft, raft.transferee == 0 else { return }
         let heirs: [MemberProgress] = raft.progress.filter {
             raft.membership.voters.contains($0.id) && !hasSpaceAlarm($0.id)
-                && environment.isUp($0.id)
+                && isResponsive($0.id)
         }
         guard let heir = heirs.max(by: { $0.match < $1.match }) else { return }
         _ = self.raft?.transferLeadership(to: heir.id)

@@ -29,6 +29,26 @@ extension ReplicaCore {
     /// Called on each tick. This replica cannot see whether its alarm stands.
     func remindOfConflict() {
         if ticks % Self.conflictReminderTicks == 0, hasConflict { raiseConflictAlarm() }
+        for member in raft?.conflictingMembers ?? [] where ticks % electionTicks == 0 {
+            raiseAlarm(for: member)
+        }
+    }
+
+    /// As leader, for a member that cannot notice its conflict.
+    private func raiseAlarm(for member: UInt64) {
+        guard !cluster.alarms.contains(ClusterAlarm(memberID: member, kind: .corrupt)) else {
+            return
+        }
+        settings.notice(
+            "\(name(of: member)) has committed entries that this leader lacks: raising the alarm"
+                + " CORRUPT; docs/runbooks/corrupt-disk.md")
+        let alarm = AlarmChange(isRaised: true, memberID: member, kind: .corrupt)
+        queued.writes.append(
+            PendingWrite(
+                payload: Command.alarm(alarm).encode(),
+                deadline: now.advanced(milliseconds: settings.requestMilliseconds),
+                done: { _ in }))
+        submitWrites()
     }
 
     private func raiseConflictAlarm() {

@@ -76,7 +76,7 @@ extension ReplicaCore {
         if let old = cluster.member(named: name) {
             // Asked for again while the first replacement is under way: that one is waited for.
             if cluster.membership.joining.contains(old.id) { return .isReplaced(old) }
-            guard old.id != memberID, !environment.isUp(old.id) else {
+            guard old.id != memberID, !isResponsive(old.id) else {
                 throw StoreError(.failedPrecondition, "\(name) is in good order")
             }
             if cluster.membership.learners.contains(old.id) {
@@ -86,6 +86,11 @@ extension ReplicaCore {
         }
         member.id = freshID()
         return .isReplaced(member)
+    }
+
+    /// A member that hangs stays connected. Only a leader can tell it from one that works.
+    func isResponsive(_ member: UInt64) -> Bool {
+        environment.isUp(member) && raft?.isSilent(member) != true
     }
 
     private func checkNew(_ member: ReplicaMember) throws(StoreError) {

@@ -21,10 +21,9 @@ extension ReplicaCore {
         handover.endTransfers(.success(Int64(bitPattern: leader)))
     }
 
-    /// Raft gives a transfer up after an election timeout.
+    /// Fails the transfers that Raft has given up, or whose deadline has passed.
     func expireTransfers() {
-        if raft?.role == .leader, raft?.transferee != 0 { return }
-        let isGivenUp = raft?.role == .leader
+        let isGivenUp = raft?.role == .leader && raft?.transferee == 0
         for transfer in handover.transfers where isGivenUp || transfer.deadline <= now {
             transfer.done(.failure(.timeout))
         }

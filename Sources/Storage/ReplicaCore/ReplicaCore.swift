@@ -225,6 +225,8 @@ public final class ReplicaCore {
         case .messages(let messages):
             clock.heardAtTick = ticks
             for message in messages where message.to == memberID && admits(message) {
+                // Only `snapshotReceived` has the file that goes with it.
+                if case .installSnapshot = message.body { continue }
                 raft?.step(message)
             }
             noteContact(messages)

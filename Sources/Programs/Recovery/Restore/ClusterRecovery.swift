@@ -110,6 +110,11 @@ package struct ClusterRecovery {
                 members -= 1
                 continue
             }
+            guard !ReplicaDirectory(path).hasConflict else {
+                throw CommandError(
+                    "\(replica.name) has committed writes that its leader lacked; choose the"
+                        + " history that goes on with --replica N; docs/runbooks/corrupt-disk.md")
+            }
             guard Files.exists(path + "/member"), Files.isDirectory(path + "/log") else { continue }
             do {
                 let newest = try ReplicaDirectory(path).snapshotIndexes().last ?? 0

@@ -30,7 +30,7 @@ public struct ReplicaDirectory: Sendable {
     public var diverged: String { path + "/diverged" }
     /// There once the committed log here was found to conflict with a leader's.
     private var conflict: String { path + "/conflict" }
-    var hasConflict: Bool { FileSystem.exists(conflict) }
+    public var hasConflict: Bool { FileSystem.exists(conflict) }
     /// Locked by the process that uses the directory.
     public var lock: String { path + "/lock" }
 
