@@ -151,7 +151,7 @@ import Testing
         for (bump, marksCompacted) in [(Int64(1000), false), (1000, true), (0, true)] {
             let bumped = try restored(
                 history, .snapshot, source: path, bump: bump, marksCompacted: marksCompacted)
-            #expect(bumped.keyspace.revision == old + bump)
+            #expect(bumped.keyspace.revision == old + bump && bumped.prepared.bump == bump)
             // Of the revisions between there is nothing.
             #expect(bumped.keyspace.compactRevision == old + bump)
             #expect(bumped.hash == history.states.last?.hash)

@@ -85,6 +85,21 @@ final class RecordedReplica {
         do { try copy.finish() } catch { throw ReplicaFailure(error) }
     }
 
+    /// Frees pages, and lets the keyspace set them aside as it does when it has been quiet.
+    func takeSpares() throws(ReplicaFailure) {
+        guard let keyspace else { throw ReplicaFailure(nil, "there is no keyspace") }
+        do throws(KeyspaceError) {
+            // LMDB reuses a page two commits after it was freed.
+            for value in [Bytes(repeating: 1, count: 300_000), [1], [2], nil] {
+                try keyspace.setMeta("ballast", value)
+            }
+            for _ in 0..<400 where keyspace.sparePages == 0 { try keyspace.spareStep() }
+        } catch {
+            throw ReplicaFailure(error)
+        }
+        guard keyspace.sparePages > 0 else { throw ReplicaFailure(nil, "no page became a spare") }
+    }
+
     func stop() throws(ReplicaFailure) { try core.stop() }
 
     func abandon() { core.abandon() }

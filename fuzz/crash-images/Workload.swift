@@ -7,6 +7,8 @@ struct Workload {
     /// Values by key after the first n writes.
     private(set) var states: [[String: Bytes]] = [[:]]
     private(set) var commands: [Command] = []
+    /// The positions in the last recording at which a file with spare pages was closed.
+    private(set) var stopsWithSpares: [Int] = []
     private var random: SeededRandom
 
     init(seed: UInt64, writes: Int) {
@@ -45,6 +47,7 @@ struct Workload {
         _ writer: any Writer, in directory: String, boot: String
     ) throws(ReplicaFailure) {
         var replica = try writer.start(in: directory, acknowledged: 0)
+        stopsWithSpares = []
         var (done, batches) = (0, 0)
         while done < commands.count {
             let last = min(commands.count, done + 1 + random.below(8))
@@ -59,6 +62,11 @@ struct Workload {
             let isWrong = try batches % 8 == 3 ? writer.abandonWrong(replica) : false
             switch random.below(24) {
             case _ where isWrong: break
+            // Only a file that was closed cleanly is used after a power cut.
+            case _ where batches % 16 == 4:
+                try replica.takeSpares()
+                try replica.stop()
+                stopsWithSpares.append(Recording().count)
             case 0: try replica.stop()
             case 1: replica.abandon()
             case 2:

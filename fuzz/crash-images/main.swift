@@ -1,6 +1,7 @@
 import Basics
 import CRecorder
 import Glibc
+import Keyspace
 import ReplicaCore
 
 /// A line on standard output, at once.
@@ -21,6 +22,7 @@ struct CrashImages {
     private var operations = 0
     private var tried = 0
     private var exhaustive = 0
+    private var withSpares: Int = 0
     private var lost = 0
     private var unopenable = 0
 
@@ -60,7 +62,8 @@ struct CrashImages {
             "\(tried) images of \(operations) operations and \(writes) writes"
                 + " to \(client.scene) and to \(leader.scene), whose state was wrong"
                 + " \(leader.wrongStates.count) times"
-                + " (\(exhaustive) of all subsets of few sectors), seed \(seed):"
+                + " (\(exhaustive) of all subsets of few sectors,"
+                + " \(withSpares) opened with spare pages), seed \(seed):"
                 + " \(lost) lost, \(unopenable) unopenable")
         guard !leader.wrongStates.isEmpty else {
             say("no wrong state was recorded: it takes more writes")
@@ -107,7 +110,10 @@ struct CrashImages {
             // As many by chance as bring the whole to what was asked for.
             let left = max(0, imagesMax - tried)
             let rest = recording.count - recording.position + 1
-            for _ in 0..<(left + rest - 1) / rest {
+            let isNearStop: Bool = workload.stopsWithSpares.contains {
+                abs($0 - recording.position) <= 4
+            }
+            for _ in 0..<max((left + rest - 1) / rest, isNearStop ? 1 : 0) {
                 let choice = Choice(random: SeededRandom(seed: random.next()))
                 try tryOne(recording, writer, workload, choice)
             }
@@ -128,6 +134,7 @@ struct CrashImages {
             guard let keyspace = replica.keyspace else {
                 throw ReplicaFailure(nil, "there is no keyspace")
             }
+            if keyspace.sparePages > 0 { withSpares += 1 }
             if let reason = workload.check(keyspace, acknowledged: recording.acknowledged)
                 ?? writer.check(replica, acknowledged: recording.acknowledged)
             {

@@ -187,6 +187,9 @@ extension Simulation {
             try checkCommit(raft, process)
             process.commit = raft.commitIndex
         }
+        if let member = raft.conflictingMembers.first {
+            throw .correctness("\(member) acknowledges more than its leader \(raft.id) has")
+        }
         for peer in raft.role == .leader ? raft.progress : [] {
             try RaftInvariants.window(
                 to: peer.id, appends: peer.appendsInFlight,

@@ -21,7 +21,9 @@ extension Simulation {
             return tell(replica, .snapshotSaved(.failure(error)))
         }
         if keyspace.replacedBytes > 0 { coverage.noteReached(.snapshotOfDeltas, times: 1) }
-        let time = now + 1_000 + below(50_000)
+        // A slow one is overtaken by compactions.
+        let isSlow: Bool = !isHealed && random.chance(1, in: 2)
+        let time = now + 1_000 + below(isSlow ? 1_000_000 : 50_000)
         queue.add(.snapshotSaved(replica.number, epoch: replica.epoch), at: time)
     }
 

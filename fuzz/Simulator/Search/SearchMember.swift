@@ -96,7 +96,7 @@ struct SearchMember: Hashable {
         if raft.role == .leader, raft.commitIndex > commit, !raft.hasCommittedInTerm {
             throw .correctness("leader \(raft.id) commits an entry of an earlier term")
         }
-        guard !raft.hasConflict, raft.forgottenIndex == nil else {
+        guard !raft.hasConflict, raft.conflictingMembers.isEmpty, raft.forgottenIndex == nil else {
             throw .correctness("the log of \(raft.id) contradicts its leader")
         }
         return sent

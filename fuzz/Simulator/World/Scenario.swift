@@ -44,6 +44,8 @@ public struct Scenario: Sendable {
     public var faults: [FaultKind] = []
     /// Every second fault is a change of members.
     var isOfMembers: Bool = false
+    /// Every second fault is damage to a log, which needs a moment when all else is whole.
+    var isOfDamage: Bool = false
     /// The run waits for all leases to end and for a calm minute, which takes most of its steps.
     var isPatient: Bool = false
     /// Slow disks and links outlast the other faults.
@@ -111,6 +113,8 @@ public struct Scenario: Sendable {
         isPatient = random.chance(1, in: 10)
         if random.chance(1, in: 8) { staySlow() }
         isOfMembers = random.chance(1, in: 4)
+        isOfDamage = !isOfMembers && random.chance(1, in: 4)
+        if isOfDamage { faults += [FaultKind.bitRot, .powerCut].filter { !faults.contains($0) } }
         guard isOfMembers else { return }
         faults += [FaultKind.churn, .rashChange].filter { !faults.contains($0) }
         places = max(places, min(7, replicas + 2))
@@ -228,7 +232,7 @@ public struct Scenario: Sendable {
             faults = steering.faults
             leaveOut(Catalog.conditions.map(\.name))
             bringIn(steering.only, &random)
-            (isOfMembers, restoresOldID) = (false, false)
+            (isOfMembers, isOfDamage, restoresOldID) = (false, false, false)
             faultInterval = min(faultInterval, 3_000 * electionMilliseconds)
             hasReadLeases = hasReadLeases && mayHaveReadLeases
             if replicas < steering.replicaRange.lowerBound { replicas = 3 }

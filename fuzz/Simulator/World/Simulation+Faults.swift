@@ -23,6 +23,9 @@ extension Simulation {
         if scenario.isOfMembers, choices.contains(.churn), random.chance(1, in: 2) {
             choices = [.churn] + choices.filter { $0 == .churn || $0 == .rashChange }
         }
+        if scenario.isOfDamage, choices.contains(.bitRot), random.chance(1, in: 2) {
+            choices = [.bitRot]
+        }
         guard !choices.isEmpty else { return }
         let fault = choices[random.below(choices.count)]
         let victim = drawVictim(of: fault)
@@ -211,7 +214,11 @@ extension Simulation {
             throw .correctness("cannot damage the log: \(error)")
         }
         tookEffect(fault, at: victim)
-        if random.chance(2, in: 3) { crash(victim, losesPower: false) }
+        // Without its keyspace the replica needs the damaged entries. During a write, a power cut
+        // could make the damaged frame the last one.
+        let losesPower: Bool =
+            scenario.faults.contains(.powerCut) && victim.process?.environment.isLogIdle == true
+        if random.chance(2, in: 3) { crash(victim, losesPower: losesPower) }
     }
 
     /// A spare, or the sectors of a segment that hold nothing yet: the log must not mind.
