@@ -35,7 +35,7 @@ extension Simulation {
         end(leader)
         let others: [Int] = running.filter { $0 != leader.number }
         try go(promise) { () throws(Violation) in
-            if leader.process == nil, leader.condition == .good, !isWorkingQuorum(others) {
+            if leader.process == nil, leader.condition != .broken, !isWorkingQuorum(others) {
                 try start(leader)
             }
             return quorumService?.isShown(by: committed.membership) == true
@@ -44,7 +44,7 @@ extension Simulation {
         coverage.noteReached(.servedWhileSlow, times: 1)
         (slowness, quorumService) = (nil, nil)
         heldUpUntil = max(heldUpUntil, now + sync + 2 * slow.delay)
-        if leader.process == nil, leader.condition == .good { try start(leader) }
+        if leader.process == nil, leader.condition != .broken { try start(leader) }
     }
 
     /// To deny a lease takes the same proof of leadership as to renew one.
