@@ -1,4 +1,4 @@
-"""The bugs of tools/mutants that no simulator sees, each with the unit test that must.
+"""The bugs of tools/mutants that no simulator sees, each with the test that must.
 
 They are edited into an overlay of the project, so that the usual build is reused and left as it is.
 One build holds them all, and a variable of the environment turns one on."""
@@ -30,6 +30,10 @@ class Edit:
     test: str
 
     @property
+    def is_end_to_end(self) -> bool:
+        return self.test.startswith("test_")
+
+    @property
     def target(self) -> str:
         return Path(self.file).parts[1] + "Tests"
 
@@ -46,9 +50,12 @@ class Edit:
         path.write_text("import Glibc\n" + text.replace(self.anchor, inserted + self.anchor))
 
     def exit_code(self, program: Path, is_on: bool) -> int:
+        command = ([sys.executable, "Tests/EndToEnd/run.py"] if self.is_end_to_end
+                   else [str(program), "--testing-library", "swift-testing", "--filter"])
         return subprocess.run(
-            [program, "--testing-library", "swift-testing", "--filter", self.test],
-            env={**os.environ, **({self.variable: "1"} if is_on else {})},
+            [*command, self.test],
+            env={**os.environ, "MARTLET_TEST_BINARIES": str(Path(".build/release").absolute()),
+                 **({self.variable: "1"} if is_on else {})},
             capture_output=True, check=False).returncode
 
     def verdict(self, program: Path) -> str:
@@ -80,6 +87,22 @@ EDITS: list[Edit] = [
          "!isGoingAway", "ON || ", "takes its leave"),
     Edit(99, "equalTermsHideConflict", "Storage/Raft/Raft+Leader.swift",
          "hint == hintIndex", "!ON && ", "equalTermsHideNoConflict"),
+    Edit(300, "storeBecomesKubernetes", "Programs/Settings/Directory/DataDirectory.swift",
+         "hasLayout && readLayout().isStoreOnly && !Files", "!ON && ",
+         "test_the_store_commands"),
+    Edit(301, "swapKeepsQuota", "Programs/EtcdMember/Swap/QuotaAllowance.swift",
+         "quota > 0, Files", "!ON, ", "test_the_room_that_etcd_had_is_left"),
+    Edit(302, "exportHasNoStatus", "Programs/CLI/Store/Snapshot/StoreSnapshot.swift",
+         "let etcd = try DatabaseStatus", "!ON, ", "test_the_status_of_an_export"),
+    Edit(303, "deletedKeysHidden", "Programs/Inspection/Reports/DeletedKeysReport.swift",
+         "last.isDelete", "!ON, ", "deletedKeysAreListed"),
+    Edit(304, "hexKeyIsText", "Programs/Inspection/DumpOptions.swift",
+         "hex else { return Array", "!ON, ", "aKeyCanBeNamedAsItIsPrinted"),
+    Edit(305, "slowLearnerNeverVotes", "Storage/Raft/CatchUp.swift",
+         "steadyRounds >= Self", "!ON && ", "aLearnerWithASlowDiskCatchesUp"),
+    Edit(306, "hangingMemberIsUp", "Storage/ReplicaCore/ReplicaCore+Members.swift",
+         "environment.isUp(member) && raft", "ON ? environment.isUp(member) : ",
+         "aMemberThatHangsCanBeReplaced"),
 ]
 
 
@@ -93,7 +116,10 @@ def try_in_overlay(edits: list[Edit]) -> None:
         for edit in edits:
             edit.apply()
         program = Path(".build/edited-mutants.xctest")
-        build_some(Profile(is_optimized=False), sorted({edit.target for edit in edits}), program)
+        if any(edit.is_end_to_end for edit in edits):
+            subprocess.check_call(["tools/build", "--target", "ClusterPrograms"])
+        if targets := sorted({edit.target for edit in edits if not edit.is_end_to_end}):
+            build_some(Profile(is_optimized=False), targets, program)
         for edit in edits:
             print(f"{edit.number} {edit.name}: {edit.verdict(program)}", file=verdicts)
 
