@@ -267,6 +267,8 @@ def run(arguments):
         # At once: what a later section breaks off with does not take this one along.
         if arguments.record:
             record(table, lines, sys.argv[2:])
+    if arguments.csv:
+        table.write(arguments.csv)
 
 
 def add_command(commands):
@@ -278,6 +280,7 @@ def add_command(commands):
     command.add_argument("--milliseconds", type=int, default=2000)
     command.add_argument("--only", action="append", choices=SECTIONS)
     command.add_argument("--record", action="store_true")
+    command.add_argument("--csv", metavar="FILE", help="also write every round there")
     command.add_argument("--scale", type=float, default=1,
                          help="fraction of the keys and leases, for a quick trial")
     command.set_defaults(run=run)

@@ -19,6 +19,10 @@ def prepare() -> None:
         return
     if not IS_GIVEN and subprocess.call([ROOT / "tools/build", "--optimized"], stdout=sys.stderr):
         sys.exit("the optimized programs could not be built")
+    refuse_quick_build()
+
+
+def refuse_quick_build() -> None:
     program = Path(os.environ["MARTLET_TEST_BINARIES"], "martlet")
     if subprocess.call([ROOT / "tools/building/is-quick", program]) == 0:
         sys.exit(f"{program} is a quick build, which is not for measuring;"

@@ -11,6 +11,7 @@ import subprocess
 from collections.abc import Iterator
 
 from cluster import run, wait_for
+from figures import Figure, Figures, add_json_option
 from service_load import cluster_ip, cluster_with_services
 
 ADDRESS = "10.244.0.1"
@@ -50,12 +51,14 @@ def main(arguments: list[str]) -> int:
     parser = argparse.ArgumentParser(prog="tools/bench dns", description=__doc__)
     parser.add_argument("--services", type=int, default=1000)
     parser.add_argument("--seconds", type=int, default=3, help="length of each run")
+    add_json_option(parser)
     options = parser.parse_args(arguments)
     program = shutil.which("coredns", path=os.environ.get("MARTLET_TEST_KUBE_FOLDER"))
     if program is None or shutil.which("dnsperf") is None:
         parser.error("needs dnsperf, and coredns in MARTLET_TEST_KUBE_FOLDER")
     with cluster_with_services(options.services) as client, coredns(program, client.directory):
-        print(run([program, "-version"]).out.split()[0])
+        version = run([program, "-version"]).out.split()[0]
+        print(version)
         queries = client.directory / "queries"
         # The last line of each four is a miss, as a pod's search path causes them.
         queries.write_text("".join(
@@ -66,4 +69,6 @@ def main(arguments: list[str]) -> int:
         rounds = [[measure(name, queries, options.seconds) for name in PORTS] for _ in range(3)]
     ours, theirs = (statistics.median(rates) for rates in zip(*rounds, strict=True))
     print(f"medians: martlet {ours:,.0f}, coredns {theirs:,.0f}: {ours / theirs:.2f}x")
+    Figures(version.replace("-", " "),
+            [Figure("DNS queries per second", "", ours, theirs)]).save(options.json)
     return 0

@@ -11,9 +11,11 @@ import subprocess
 from collections.abc import Iterator
 
 from cluster import run, wait_for
+from figures import Figure, Figures, add_json_option
 from ingress_objects import BACKEND_ADDRESS, IngressCluster, ingress, service
 
 BACKEND_PORT, NGINX_PORT = 18080, 18081
+NGINX = os.environ.get("MARTLET_TEST_NGINX") or "nginx"
 HOST = "Host: bench.test"
 BACKEND = f"server {{ listen {BACKEND_ADDRESS}:{BACKEND_PORT}; return 200 {'x' * 1024}; }}"
 PROXY = f"""
@@ -38,11 +40,14 @@ server {{
 
 @contextlib.contextmanager
 def nginx(path: pathlib.Path, workers: int, servers: str) -> Iterator[None]:
+    # An unpacked nginx has no folders of its own.
+    folders = "".join(f"{kind}_temp_path {path}.{kind};"
+                      for kind in ("client_body", "proxy", "fastcgi", "uwsgi", "scgi"))
     path.write_text(
         f"daemon off; pid {path}.pid; worker_processes {workers}; error_log stderr;"
         "events { worker_connections 4096; }"
-        f"http {{ access_log off; keepalive_requests 100000000; {servers} }}")
-    with subprocess.Popen(["nginx", "-e", "stderr", "-c", path]) as process:
+        f"http {{ access_log off; keepalive_requests 100000000; {folders} {servers} }}")
+    with subprocess.Popen([NGINX, "-e", "stderr", "-c", path]) as process:
         try:
             yield
         finally:
@@ -65,8 +70,9 @@ def main(arguments: list[str]) -> int:
     parser.add_argument("--rounds", type=int, default=3)
     parser.add_argument("--seconds", type=int, default=4)
     parser.add_argument("--connections", type=int, default=64)
+    add_json_option(parser)
     options = parser.parse_args(arguments)
-    if not all(map(shutil.which, ["nginx", "wrk", "curl"])):
+    if not all(map(shutil.which, [NGINX, "wrk", "curl"])):
         parser.error("install the packages nginx-light, wrk and curl")
     with contextlib.ExitStack() as stack:
         cluster = IngressCluster()
@@ -82,4 +88,7 @@ def main(arguments: list[str]) -> int:
     print(f"ingress, HTTP/1.1, 1 KiB, {options.connections} connections, median of "
           f"{options.rounds}: Martlet {ours:,.0f}/s, nginx {theirs:,.0f}/s, "
           f"ratio {ours / theirs:.2f} (target 1.1)")
+    version = subprocess.check_output([NGINX, "-v"], stderr=subprocess.STDOUT, text=True)
+    Figures("nginx " + version.partition("/")[2].strip(),
+            [Figure("ingress requests per second", "", ours, theirs)]).save(options.json)
     return 0

@@ -16,10 +16,11 @@ from pathlib import Path
 import real_built_in
 import real_custom
 from cluster import ROOT
+from figures import add_json_option
 from real_bench import SCALES, Bench
 from real_objects import read_manifests
 from real_record import record
-from real_results import HEADING, Results
+from real_results import HEADING, Results, save_results
 from real_servers import has_recent_etcd, missing_peer, peer_versions, start
 
 Section = Callable[[Bench], None]
@@ -96,6 +97,7 @@ def main(arguments: list[str]) -> int:
     parser.add_argument("--encryption", action="store_true", help="both encrypt Secrets")
     parser.add_argument("--record", action="store_true",
                         help="save the figures and the chart in docs/performance and the README")
+    add_json_option(parser)
     options = parser.parse_args(arguments)
     if unknown := set(options.sections) - set(TITLES):
         parser.error(f"unknown section {min(unknown)!r}; choose from {', '.join(TITLES)}")
@@ -117,6 +119,8 @@ def main(arguments: list[str]) -> int:
     print(", ".join([peer_versions(), *features]), HEADING, sep="\n", flush=True)
     results = measure(groups, options.audit, options.encryption)
     print(results.summary())
+    if options.json:
+        save_results(options.json, results, peer_versions())
     if options.record:
         record(results, features, peer_versions(), ROOT)
     return 1 if any(row.misses for row in results.rows) else 0

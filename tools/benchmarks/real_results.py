@@ -1,7 +1,9 @@
 """The figures of `tools/bench real`, and what counts as a miss."""
 
+import json
 import statistics
-from dataclasses import dataclass, field
+from dataclasses import asdict, dataclass, field
+from pathlib import Path
 from typing import Any
 
 LEAST_RATIO = 2
@@ -83,3 +85,13 @@ class Results:
                 f"{self.worst.ratio:.2f}x, with {under(LEAST_RATIO)} and {under(1)}.\n"
                 f"Private memory at the end is {self.memory[0]:,.0f} MiB, against upstream's "
                 f"{self.memory[1]:,.0f} MiB.")
+
+
+def save_results(path: Path, results: Results, peers: str) -> None:
+    path.write_text(json.dumps(asdict(results) | {"peers": peers}))
+
+
+def read_results(path: Path) -> tuple[Results, str]:
+    """Returns what `save_results` was given."""
+    saved = json.loads(path.read_text())
+    return Results([Row(**row) for row in saved["rows"]], saved["memory"]), saved["peers"]

@@ -7,6 +7,7 @@ import statistics
 import time
 
 from cluster import Cluster
+from figures import Figure, Figures, add_json_option
 
 
 def private_megabytes(directory: str) -> dict[str, float]:
@@ -27,6 +28,7 @@ def main(arguments: list[str]) -> int:
     parser = argparse.ArgumentParser(prog="tools/bench startup", description=__doc__)
     parser.add_argument("--rounds", type=int, default=3)
     parser.add_argument("--replicas", type=int, default=3)
+    add_json_option(parser)
     options = parser.parse_args(arguments)
     figures: dict[str, list[float]] = collections.defaultdict(list)
     for _ in range(options.rounds):
@@ -44,4 +46,7 @@ def main(arguments: list[str]) -> int:
     for name, values in figures.items():
         print(f"{name}: median {statistics.median(values):.2f},"
               f" {min(values):.2f} to {max(values):.2f}")
+    total = figures["private memory after 10 idle seconds, total, MB"]
+    Figures("", [Figure("ready", "s", statistics.median(figures["ready, s"])),
+                 Figure("private memory", "MB", statistics.median(total))]).save(options.json)
     return 0
