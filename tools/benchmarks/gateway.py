@@ -16,7 +16,7 @@ from collections.abc import Iterator
 from api_client import Client
 from cluster import free_ports, wait_for
 from gateway_objects import GROUP, gateway, install, listener, prefix, route, rule
-from ingress import BACKEND, BACKEND_PORT, measure, nginx
+from ingress import BACKEND, BACKEND_PORT, NGINX, measure, nginx
 from ingress_objects import BACKEND_ADDRESS, IngressCluster, Manifest, ingress, service
 
 ROUTES = f"/apis/{GROUP}/v1/namespaces/default/httproutes"
@@ -88,7 +88,7 @@ def main(arguments: list[str]) -> int:
     parser.add_argument("--changes", type=int, default=50)
     parser.add_argument("--traefik", default="traefik", help="conda-forge has it")
     options = parser.parse_args(arguments)
-    if not all(map(shutil.which, ["nginx", "wrk", "curl", options.traefik])):
+    if not all(map(shutil.which, [NGINX, "wrk", "curl", options.traefik])):
         parser.error("install the packages nginx-light, wrk and curl, and Traefik")
     with contextlib.ExitStack() as stack:
         cluster = IngressCluster()

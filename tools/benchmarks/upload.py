@@ -13,7 +13,7 @@ import threading
 import time
 
 from cluster import run, wait_for
-from ingress import BACKEND_PORT, NGINX_PORT, nginx
+from ingress import BACKEND_PORT, NGINX, NGINX_PORT, nginx
 from ingress_objects import BACKEND_ADDRESS, IngressCluster, ingress, service
 
 PIECE_BYTES = 1 << 18
@@ -86,7 +86,7 @@ def main(arguments: list[str]) -> int:
     parser.add_argument("--round-trip-ms", type=int, default=50)
     parser.add_argument("--megabits", type=int, default=1000, help="the line's speed")
     options = parser.parse_args(arguments)
-    if not all(map(shutil.which, ["nginx", "curl"])):
+    if not all(map(shutil.which, [NGINX, "curl"])):
         parser.error("install the packages nginx-light and curl")
     with contextlib.closing(IngressCluster()) as cluster:
         cluster.up()
