@@ -305,10 +305,10 @@ class HostRunbookTests(Runbook):
     @long
     def test_rolling_restart(self):
         s3 = self.lan.add("s3").join("server", self.s1, *PROCESS).ready()
-        self.paste("rolling-upgrade.md", 0, self.s1)
+        self.paste("../guides/upgrade.md", 0, self.s1)
         for server in (self.s1, self.s2, s3):
-            self.paste("rolling-upgrade.md", 1, server)
-        self.paste("rolling-upgrade.md", 2, self.agent)
+            self.paste("../guides/upgrade.md", 1, server)
+        self.paste("../guides/upgrade.md", 2, self.agent)
         self.check_agent(s3)
 
 

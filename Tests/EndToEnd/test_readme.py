@@ -135,7 +135,6 @@ IN_SENTENCES = {
     "martlet start": "Tests/EndToEnd/test_first_minute.py",
     "martlet status": "Tests/EndToEnd/test_first_minute.py",
     "martlet backup": "docs/runbooks/restore-cluster.md",
-    "martlet config": "Tests/EndToEnd/test_settings.py",
     "tools/up --optimized": "Tests/EndToEnd/test_packages.py",
     "tools/package": "Tests/EndToEnd/packaged.py",
     "tools/up": "test_0_up",
@@ -183,7 +182,7 @@ def name_of(line):
     return " ".join(line.split())
 
 
-PAGES = ["README.md", "docs/guides/store.md", "docs/reference/backup-files.md"]
+PAGES = ["README.md", "docs/guides/store.md"]
 README = {heading: found for page in [*PAGES, "docs/performance/store.md"]
           for heading, found in blocks(page).items()}
 # test_dump_sources covers the rest of that page.

@@ -116,7 +116,7 @@ class RunbookTests(unittest.TestCase):
         shutil.rmtree(self.cluster.directory + "/replica-2")
         wait_for("it is told", lambda: "has lost its directory" in (
             self.cluster.process.stdout.read() or b"").decode())
-        out = self.paste("replica-lost.md", 0)
+        out = self.paste("change-members.md", 2)
         self.assertEqual(out.count("replica-2"), 2, out)
         wait_for("it serves", lambda: self.cluster.etcdctl(
             "endpoint", "health", number=2, check=False).code == 0)
@@ -130,7 +130,7 @@ class RunbookTests(unittest.TestCase):
         terminal = self.started.pop()
         terminal.send_signal(signal.SIGINT)
         terminal.wait(timeout=20)
-        out = self.paste("replica-lost.md", 1)
+        out = self.paste("change-members.md", 3)
         self.assertIn("replica-2", out)
         self.assertTrue(os.path.exists(self.cluster.directory + "/replica-2.old"))
         wait_for("it serves", lambda: self.cluster.etcdctl(
@@ -179,10 +179,10 @@ class RunbookTests(unittest.TestCase):
         time.sleep(1.1)
         self.cluster.store("put", "/some/key", "wrong")
         self.cluster.stop()
-        out = self.paste("restore-to-a-time.md", 0)
+        out = self.paste("restore-cluster.md", 4)
         times = re.findall(r"\d{4}-\d\d-\d\dT[\d:.]+Z", out)
         self.assertEqual(len(times), 2, out)
-        self.paste("restore-to-a-time.md", 1, **{r"\S*T21:52:54Z": times[0]})
+        self.paste("restore-cluster.md", 5, **{r"\S*T21:52:54Z": times[0]})
         self.assertEqual(self.get("/some/key", "new"), "right\n")
 
     def test_members(self):
