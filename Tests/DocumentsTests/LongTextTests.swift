@@ -43,3 +43,19 @@ import Testing
         #expect((try? long.get()) == (try? plain.get()))
     }
 }
+
+@Test func `Escapes at any place of a string are written and parsed as by the plain code`() throws {
+    var random = SeededRandom(seed: 97)
+    for round in 0..<1024 {
+        let marks = ["\n", "\"", "n", "é", String(Unicode.Scalar(UInt8(round % 256)))]
+        let text = (0..<1 + random.below(6)).map { _ in
+            String(repeating: "a", count: random.below([2, 20, 3000][random.below(3)]))
+                + marks[random.below(marks.count)]
+        }.joined()
+        var plain: Bytes = []
+        JSON.writeEscaped(text, to: &plain)
+        try #require(JSON.string(text).bytes() == plain)
+        try #require(JSON.parse(plain) == .string(text))
+    }
+    #expect(JSON.string("<\u{1f}&").bytes() == Bytes(#""\u003c\u001f\u0026""#.utf8))
+}

@@ -37,7 +37,11 @@ static inline struct marks find_marks(const uint8_t *block) {
 
 // The bytes that a backslash escapes. `carry` is 1 if the first byte of the next block is one.
 static inline uint64_t find_escaped(uint64_t backslashes, uint64_t *carry) {
-    uint64_t escaped = *carry;
+    uint64_t escaped = *carry, following = backslashes << 1 | escaped;
+    if ((backslashes & following) == 0) {
+        *carry = backslashes >> 63;
+        return following;
+    }
     *carry = 0;
     while ((backslashes &= ~escaped) != 0) {
         uint64_t first = backslashes & -backslashes;
@@ -48,7 +52,9 @@ static inline uint64_t find_escaped(uint64_t backslashes, uint64_t *carry) {
     return escaped;
 }
 
-size_t martlet_json_container_length(const uint8_t *text, size_t count) {
+__attribute__((always_inline))
+static inline size_t container_length(const uint8_t *text, size_t count,
+                                      struct marks (*find)(const uint8_t *)) {
     // All bits of `in_string` are set if the block begins inside a string.
     uint64_t in_string = 0, carry = 0;
     size_t depth = 0, start = 0;
@@ -56,7 +62,7 @@ size_t martlet_json_container_length(const uint8_t *text, size_t count) {
         uint8_t padded[BLOCK];
         const uint8_t *block = text + start;
         if (count - start < BLOCK) block = memcpy(memset(padded, 0, BLOCK), block, count - start);
-        struct marks found = find_marks(block);
+        struct marks found = find(block);
         uint64_t quoted = found.quotes & ~find_escaped(found.backslashes, &carry);
         if (in_string && !found.quotes && !found.backslashes) {
             // A long string ends no sooner than at its next quote.
@@ -70,10 +76,16 @@ size_t martlet_json_container_length(const uint8_t *text, size_t count) {
         for (int shift = 1; shift < BLOCK; shift *= 2) quoted ^= quoted << shift;
         quoted ^= in_string;
         in_string = -(quoted >> 63);
-        for (uint64_t rest = (found.openers | found.closers) & ~quoted; rest; rest &= rest - 1) {
-            int place = __builtin_ctzll(rest);
-            depth += 2 * (found.openers >> place & 1) - 1;
-            if (depth == 0) return start + (size_t)place + 1;
+        uint64_t openers = found.openers & ~quoted, closers = found.closers & ~quoted;
+        // Managed fields are full of empty objects, which cannot end the outermost container.
+        if ((size_t)__builtin_popcountll(closers & ~(openers << 1)) < depth) {
+            depth += (size_t)(__builtin_popcountll(openers) - __builtin_popcountll(closers));
+        } else {
+            for (uint64_t rest = openers | closers; rest; rest &= rest - 1) {
+                int place = __builtin_ctzll(rest);
+                depth += 2 * (openers >> place & 1) - 1;
+                if (depth == 0) return start + (size_t)place + 1;
+            }
         }
         start += BLOCK;
     }
@@ -82,6 +94,62 @@ size_t martlet_json_container_length(const uint8_t *text, size_t count) {
 
 #if defined(__x86_64__)
 typedef uint8_t characters __attribute__((vector_size(32)));
+
+#define MASK(test) (uint64_t)(uint32_t)_mm256_movemask_epi8((__m256i)(test))
+
+__attribute__((target("avx2")))
+static inline struct marks find_marks_wide(const uint8_t *block) {
+    struct marks found = {0};
+    for (int offset = 0; offset < BLOCK; offset += 32) {
+        characters in;
+        memcpy(&in, block + offset, 32);
+        found.quotes |= MASK(in == '"') << offset;
+        found.backslashes |= MASK(in == '\\') << offset;
+        found.openers |= MASK((in | 0x20) == '{') << offset;
+        found.closers |= MASK((in | 0x20) == '}') << offset;
+    }
+    return found;
+}
+
+__attribute__((target("avx2")))
+static size_t container_length_wide(const uint8_t *text, size_t count) {
+    return container_length(text, count, find_marks_wide);
+}
+
+__attribute__((target("avx2")))
+static size_t plain_blocks(const uint8_t *text, size_t count) {
+    size_t read = 0;
+    for (; count - read >= 32; read += 32) {
+        characters in;
+        memcpy(&in, text + read, 32);
+        // A quote differs from an ampersand in one bit, and so do the angle brackets.
+        if (MASK((in - 0x20 >= 0x60) | ((in | 4) == '&') | ((in | 2) == '>') | (in == '\\'))) break;
+    }
+    return read;
+}
+
+__attribute__((target("avx2")))
+static size_t encode_blocks(const uint8_t *bytes, size_t count, uint8_t *out) {
+    typedef uint32_t groups __attribute__((vector_size(32)));
+    const __m256i order = _mm256_broadcastsi128_si256(
+        _mm_setr_epi8(2, 1, 0, -1, 5, 4, 3, -1, 8, 7, 6, -1, 11, 10, 9, -1));
+    size_t read = 0;
+    // Each half loads 16 bytes and uses 12.
+    for (; count - read >= 28; read += 24, out += 32) {
+        __m256i halves = _mm256_loadu2_m128i((const __m128i *)(bytes + read + 12),
+                                             (const __m128i *)(bytes + read));
+        groups bits = (groups)_mm256_shuffle_epi8(halves, order);
+        characters values = (characters)(bits >> 18 | (bits >> 4 & 0x3f00) |
+                                         (bits << 10 & 0x3f0000) | (bits << 24 & 0x3f000000));
+        // Each step is the gap between two runs of the alphabet.
+        characters text = values + 'A' + ((characters)(values > 25) & ('a' - 'Z' - 1)) -
+                          ((characters)(values > 51) & ('z' + 1 - '0')) -
+                          ((characters)(values > 61) & ('9' + 1 - '+')) +
+                          ((characters)(values > 62) & ('/' - '+' - 1));
+        memcpy(out, &text, 32);
+    }
+    return read;
+}
 
 __attribute__((target("avx2")))
 static size_t decode_blocks(const uint8_t *text, size_t count, uint8_t *out) {
@@ -108,6 +176,29 @@ static size_t decode_blocks(const uint8_t *text, size_t count, uint8_t *out) {
     return read;
 }
 #endif
+
+size_t martlet_json_container_length(const uint8_t *text, size_t count) {
+#if defined(__x86_64__)
+    if (__builtin_cpu_supports("avx2")) return container_length_wide(text, count);
+#endif
+    return container_length(text, count, find_marks);
+}
+
+size_t martlet_json_plain_blocks(const uint8_t *text, size_t count) {
+#if defined(__x86_64__)
+    if (__builtin_cpu_supports("avx2")) return plain_blocks(text, count);
+#endif
+    (void)text, (void)count;
+    return 0;
+}
+
+size_t martlet_base64_encode_blocks(const uint8_t *bytes, size_t count, uint8_t *out) {
+#if defined(__x86_64__)
+    if (__builtin_cpu_supports("avx2")) return encode_blocks(bytes, count, out);
+#endif
+    (void)bytes, (void)count, (void)out;
+    return 0;
+}
 
 size_t martlet_base64_decode_blocks(const uint8_t *text, size_t count, uint8_t *out) {
 #if defined(__x86_64__)

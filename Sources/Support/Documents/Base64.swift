@@ -34,7 +34,9 @@ public enum Base64 {
         return unsafe String(unsafeUninitializedCapacity: (bytes.count + 2) / 3 * 4) { text in
             let source = UnsafeRawBufferPointer(bytes)
             let out = UnsafeMutableRawBufferPointer(text)
-            var (read, written): (Int, Int) = (0, 0)
+            var read: Int = unsafe martlet_base64_encode_blocks(
+                bytes.baseAddress, bytes.count, text.baseAddress)
+            var written: Int = read / 3 * 4
             @inline(__always) func put(_ bits: UInt64) {
                 unsafe out.storeBytes(
                     of: pairs[Int(bits & 0xfff)], toByteOffset: written, as: UInt16.self)

@@ -75,6 +75,7 @@ extension JSON {
         text.makeContiguousUTF8()
         let span = text.utf8.span
         var plainFrom = 0
+        let needsNoEscape: [Bool] = needsNoEscape
         for index in span.indices {
             let byte = span[index]
             if needsNoEscape[Int(byte)] { continue }
@@ -82,7 +83,7 @@ extension JSON {
                 byte == 0xe2 && index + 2 < span.count && span[index + 1] == 0x80
                 && span[index + 2] | 1 == 0xa9
             if byte >= 0x80, !isSeparator { continue }
-            for plain in plainFrom..<index { out.append(span[plain]) }
+            unsafe span.extracting(plainFrom..<index).withUnsafeBytes { unsafe out += $0 }
             plainFrom = index + 1
             if isSeparator {
                 out.append(contentsOf: (span[index + 2] == 0xa8 ? "\\u2028" : "\\u2029").utf8)
@@ -91,7 +92,7 @@ extension JSON {
                 writeEscape(byte, to: &out)
             }
         }
-        for plain in plainFrom..<span.count { out.append(span[plain]) }
+        unsafe span.extracting(plainFrom..<span.count).withUnsafeBytes { unsafe out += $0 }
         out.append(UInt8(ascii: "\""))
     }
 
@@ -105,8 +106,11 @@ extension JSON {
         case 0x0d: out.append(UInt8(ascii: "r"))
         case 0x09: out.append(UInt8(ascii: "t"))
         default:
-            out.append(contentsOf: "u00".utf8)
-            out.append(contentsOf: [byte].hex.utf8)
+            out.append(UInt8(ascii: "u"))
+            for shift in stride(from: 12, through: 0, by: -4) {
+                let digit: UInt8 = byte >> shift & 15
+                out.append(digit + (digit < 10 ? 0x30 : 0x57))
+            }
         }
     }
 

@@ -1,4 +1,5 @@
 import Basics
+import CMartlet
 
 /// Writes compact JSON through a small buffer, because appending single bytes to an array is slow.
 @safe struct JSONWriter {
@@ -114,7 +115,7 @@ import Basics
     /// Copies a long text that needs no escape, such as Base64. The buffer must be empty.
     private mutating func appendPlain(_ text: UnsafeBufferPointer<UInt8>) -> Bool {
         guard text.count >= 8 else { return false }
-        var offset: Int = 0
+        var offset: Int = unsafe martlet_json_plain_blocks(text.baseAddress, text.count)
         while offset < text.count {
             let word: UInt64 = unsafe UnsafeRawBufferPointer(text)
                 .loadUnaligned(fromByteOffset: min(offset, text.count &- 8), as: UInt64.self)
@@ -134,8 +135,8 @@ import Basics
         let longest: Int = 2 * text.count + 2
         guard longest <= Self.capacity else { return false }
         if count + longest > Self.capacity { flush() }
-        // Control characters, `&`, `<` and `>`.
-        let special: UInt64 = 0x5000_0040_ffff_ffff
+        // Control characters other than a line end, `&`, `<` and `>`.
+        let special: UInt64 = 0x5000_0040_ffff_fbff
         let buffer: UnsafeMutablePointer<UInt8> = unsafe buffer
         var end: Int = count + 1
         var plain: Int = 0
@@ -153,11 +154,11 @@ import Basics
         for index in plain..<text.count {
             let byte: UInt8 = unsafe text[index]
             if byte < 64 ? special &>> UInt64(byte) & 1 == 1 : byte == 0xe2 { return false }
-            if byte == 0x22 || byte == 0x5c {
+            if byte == 0x22 || byte == 0x5c || byte == 0x0a {
                 unsafe buffer[end] = 0x5c
                 end &+= 1
             }
-            unsafe buffer[end] = byte
+            unsafe buffer[end] = byte == 0x0a ? 0x6e : byte
             end &+= 1
         }
         unsafe buffer[count] = 0x22

@@ -1,4 +1,5 @@
 import Basics
+import CMartlet
 
 /// Parses the documents that are common in a cluster, with one allocation per object.
 ///
@@ -101,19 +102,27 @@ import Basics
         return skip("]") ? .array(elements) : nil
     }
 
+    /// Its lowest bit lies in the first quote, backslash or control character.
+    @inline(__always) private static func marks(_ word: UInt64) -> UInt64 {
+        let ones: UInt64 = 0x0101_0101_0101_0101
+        let quotes: UInt64 = (word ^ 0x22 &* ones) &- ones
+        let backslashes: UInt64 = (word ^ 0x5c &* ones) &- ones
+        let controls: UInt64 = word &- 0x20 &* ones
+        return (quotes | backslashes | controls) & ~word & (0x80 &* ones)
+    }
+
     /// Skips to the next quote, backslash or control character, or into the last seven bytes.
     @inline(__always) private func endOfPlainText(from start: Int) -> Int {
-        let ones: UInt64 = 0x0101_0101_0101_0101
         var end: Int = start
         while unsafe end &+ 8 <= bytes.count {
             let word: UInt64 = unsafe UnsafeRawBufferPointer(bytes)
                 .loadUnaligned(fromByteOffset: end, as: UInt64.self).littleEndian
-            let quotes: UInt64 = (word ^ 0x22 &* ones) &- ones
-            let backslashes: UInt64 = (word ^ 0x5c &* ones) &- ones
-            let controls: UInt64 = word &- 0x20 &* ones
-            let marks: UInt64 = (quotes | backslashes | controls) & ~word & (0x80 &* ones)
+            let marks: UInt64 = Self.marks(word)
             if marks != 0 { return end &+ marks.trailingZeroBitCount / 8 }
             end &+= 8
+            if end &- start == 256, let base = unsafe bytes.baseAddress {
+                end &+= unsafe martlet_json_plain_blocks(base + end, bytes.count &- end)
+            }
         }
         return end
     }
@@ -129,7 +138,7 @@ import Basics
             if next == 0x5c {
                 end &+= 1
                 hasEscapes = true
-                isSimple = isSimple && byte(at: end) == 0x22
+                isSimple = isSimple && (byte(at: end) == 0x22 || byte(at: end) == 0x6e)
             }
             end = endOfPlainText(from: end &+ 1)
         }
@@ -137,12 +146,26 @@ import Basics
         guard isSimple else { return parsedInFull(from: start - 1)?.stringValue }
         let text: UnsafeBufferPointer<UInt8> = unsafe .init(rebasing: bytes[start..<end])
         guard hasEscapes else { return unsafe String(decoding: text, as: UTF8.self) }
-        // Only quotes are escaped, as in the keys of managed fields.
+        // Only quotes and line ends are escaped, as in managed fields and descriptions.
         return unsafe String(unsafeUninitializedCapacity: text.count) { out in
-            var length: Int = 0
-            for index in 0..<text.count where unsafe text[index] != 0x5c {
-                unsafe out[length] = text[index]
-                length += 1
+            var (read, length): (Int, Int) = (0, 0)
+            while read < text.count {
+                if read &+ 8 <= text.count {
+                    let word: UInt64 = unsafe UnsafeRawBufferPointer(text)
+                        .loadUnaligned(fromByteOffset: read, as: UInt64.self)
+                    unsafe UnsafeMutableRawBufferPointer(out)
+                        .storeBytes(of: word, toByteOffset: length, as: UInt64.self)
+                    let plain: Int = Self.marks(word.littleEndian).trailingZeroBitCount &>> 3
+                    (read, length) = (read &+ plain, length &+ plain)
+                    if plain == 8 { continue }
+                }
+                var next: UInt8 = unsafe text[read]
+                if next == 0x5c {
+                    read &+= 1
+                    next = unsafe text[read] == 0x22 ? 0x22 : 0x0a
+                }
+                unsafe out[length] = next
+                (read, length) = (read &+ 1, length &+ 1)
             }
             return length
         }
