@@ -28,6 +28,8 @@ private struct Renaming: CustomVersion {
         return result
     }
 
+    func relabeled(_ stored: StoredValue) -> [UInt8]? { nil }
+
     func translate(_ objects: [JSON], to apiVersion: String) async throws(APIError) -> [JSON] {
         if isBroken, objects[0]["apiVersion"] != .string(apiVersion) { throw .internalError("") }
         return objects.map { Self.renamed($0, to: apiVersion) }

@@ -44,8 +44,15 @@ public struct JSONPath: Sendable {
     }
 
     public func first(in json: JSON) -> JSON? {
-        var matches: [JSON] = [json]
-        for step in steps {
+        // Leading fields have one match at most, and most paths have no other steps.
+        var (start, taken): (JSON, Int) = (json, 0)
+        while taken < steps.count, case .field(let name) = steps[taken] {
+            guard let member: JSON = start[name] else { return nil }
+            (start, taken) = (member, taken + 1)
+        }
+        if taken == steps.count { return start }
+        var matches: [JSON] = [start]
+        for step in steps[taken...] {
             var next: [JSON] = []
             for match in matches where next.count < Self.matchesMax {
                 next += Self.apply(step, to: match)

@@ -14,10 +14,9 @@ extension Definition {
         let versions: [JSON] = object.spec["versions"]?.elements ?? []
         return versions.enumerated().map { (index: Int, version: JSON) -> ResourceKind in
             let kind: String = names.text("kind")
-            let head: JSON = ["kind": .string(kind), "apiVersion": .string(apiVersions[index])]
             let custom = Version(
                 definition: self, index: index, isServed: version["served"] == true,
-                listKind: accepted.text("listKind"), storedPrefix: head.bytes().dropLast())
+                listKind: accepted.text("listKind"))
             let subresources: [Subresource] = [Subresource.status, .scale].filter {
                 version.path("subresources", $0.rawValue) != nil
             }
@@ -77,8 +76,6 @@ private struct Version: CustomVersion {
     let index: Int
     let isServed: Bool
     let listKind: String
-    /// How the stored JSON of an object of this version begins.
-    let storedPrefix: Bytes
 
     var isStorage: Bool { index == definition.storageIndex }
     var fingerprint: String { definition.fingerprint }
@@ -92,8 +89,10 @@ private struct Version: CustomVersion {
     }
 
     func isCurrent(_ stored: StoredValue, revision: Int64) -> Bool {
-        revision > definition.revision && stored.body.starts(with: storedPrefix)
+        revision > definition.revision && stored.body.starts(with: definition.storedPrefixes[index])
     }
+
+    func relabeled(_ stored: StoredValue) -> Bytes? { definition.relabeled(stored, as: index) }
 
     func convert(_ objects: [JSON]) async throws(APIError) -> [JSON] {
         try await definition.convert(objects, to: index)

@@ -33,6 +33,8 @@ final class Definition: Sendable {
     private let storedVersions: [String]
     private let schemas: [Lazy<SchemaNode>]
     private let state: Locked<State>
+    /// How the stored JSON of an object of each version begins.
+    let storedPrefixes: [Bytes]
 
     init(
         _ object: Object, _ stored: CachedObject, fingerprint: String, backends: BackendClient?,
@@ -44,10 +46,15 @@ final class Definition: Sendable {
         revision = object.revision
         apiVersions = versions.map { "\(object.spec.text("group"))/\($0.text("name"))" }
         storageIndex = versions.firstIndex { $0["storage"] == true } ?? 0
-        kindName = object.spec.path("names", "kind") ?? ""
+        let kind: JSON = object.spec.path("names", "kind") ?? ""
+        kindName = kind
+        storedPrefixes = apiVersions.map { (apiVersion: String) -> Bytes in
+            let head: JSON = ["kind": kind, "apiVersion": .string(apiVersion)]
+            return head.bytes().dropLast()
+        }
         webhook = ConversionWebhook(object.spec["conversion"], backends: backends)
         storedVersions = object.status.texts("storedVersions")
-        schemas = versions.map { _ in Lazy<SchemaNode>() }
+        schemas = Self.schemas(of: versions, storageIndex: storageIndex)
         state = Locked(State(stored: stored, isTerminating: object.isBeingDeleted))
     }
 
@@ -63,6 +70,19 @@ final class Definition: Sendable {
     }
 
     // MARK: Schemas and conversion
+
+    /// A version that repeats the storage version's schema shares it, as most do without a webhook.
+    private static func schemas(of versions: [JSON], storageIndex: Int) -> [Lazy<SchemaNode>] {
+        let shared = Lazy<SchemaNode>()
+        return versions.indices.map { (index: Int) -> Lazy<SchemaNode> in
+            let own: JSON? = versions[index]["schema"]
+            let stored: JSON? = versions[storageIndex]["schema"]
+            // Equality ignores the order of members, which a default passes on to objects.
+            let isSame: Bool =
+                index == storageIndex || (own == stored && own?.bytes() == stored?.bytes())
+            return isSame ? shared : Lazy<SchemaNode>()
+        }
+    }
 
     func schemaDocument(_ index: Int) -> JSON {
         let json: JSON? = state.withLock { $0.stored }.transientObject?.json
@@ -88,6 +108,20 @@ final class Definition: Sendable {
         results = try await translate(results, to: apiVersions[target])
         for position in foreign { schema(target).pruneConverted(&results[position]) }
         return results
+    }
+
+    func relabeled(_ stored: StoredValue, as target: Int) -> Bytes? {
+        guard let source: Int = storedPrefixes.firstIndex(where: { stored.body.starts(with: $0) }),
+            source == target || webhook == nil,
+            schema(source).leavesUnchanged(stored, withDefaults: true)
+        else { return nil }
+        if source == target { return stored.value }
+        guard
+            schemas[target] === schemas[source]
+                || schema(target).leavesUnchanged(stored, withDefaults: false)
+        else { return nil }
+        return stored.replacingStart(
+            count: storedPrefixes[source].count, with: storedPrefixes[target])
     }
 
     func translate(_ objects: [JSON], to apiVersion: String) async throws(APIError) -> [JSON] {

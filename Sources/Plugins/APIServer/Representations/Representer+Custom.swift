@@ -73,12 +73,15 @@ extension Representer {
         // The first conversion also builds the schemas.
         let values: [Bytes] = try await withTaskExecutorPreference(offLoop()) {
             [stored] () async throws(APIError) in
+            var values: [Bytes] = stored.map { custom.relabeled($0.stored) ?? [] }
+            let rest: [Int] = values.indices.filter { values[$0].isEmpty }
             var objects: [JSON] = []
-            for item in stored { objects.append(try item.object().json) }
-            // The copy has no spare capacity.
-            return try await custom.convert(objects).map {
-                unsafe StoredValue.encode($0).withUnsafeBytes { unsafe Bytes($0) }
+            for index in rest { objects.append(try stored[index].object().json) }
+            for (index, json) in zip(rest, try await custom.convert(objects)) {
+                // The copy has no spare capacity.
+                values[index] = unsafe StoredValue.encode(json).withUnsafeBytes { unsafe Bytes($0) }
             }
+            return values
         }
         for (index, value) in zip(indexes, values) {
             conversionCache?.keep(value, for: key(.converted, items[index]), isListed: use == .list)

@@ -1,3 +1,4 @@
+public import Basics
 public import Documents
 public import Store
 
@@ -35,6 +36,10 @@ public protocol CustomVersion: Sendable {
     func refreshRegistry() async throws(APIError)
     /// Returns when the definition's spec has changed or is gone, or the task is cancelled.
     func waitUntilReplaced() async
+
+    /// The stored form of what `convert` would return, if the text shows that at most its
+    /// `apiVersion` changes. Nil if the object must be converted.
+    func relabeled(_ stored: StoredValue) -> Bytes?
 }
 
 /// A node of a custom resource's schema, as request decoding and server-side apply see it.

@@ -3,19 +3,19 @@ import Glibc
 
 /// A position in compact JSON text, which moves over values without parsing them. It never reads
 /// outside of the text, and stays at its end after `fail`.
-@safe struct CompactJSONCursor {
+@safe package struct CompactJSONCursor {
     private let text: UnsafeBufferPointer<UInt8>
-    var position: Int = 0
-    private(set) var hasFailed: Bool = false
+    package var position: Int = 0
+    package private(set) var hasFailed: Bool = false
 
-    init(_ text: UnsafeBufferPointer<UInt8>) {
+    package init(_ text: UnsafeBufferPointer<UInt8>) {
         unsafe self.text = text
     }
 
     var isAtEnd: Bool { unsafe position >= text.count }
 
     /// 0 at the end, which is valid nowhere in JSON.
-    @inline(__always) var next: UInt8 { unsafe position < text.count ? text[position] : 0 }
+    @inline(__always) package var next: UInt8 { unsafe position < text.count ? text[position] : 0 }
 
     /// What was passed since `start`.
     @inline(__always) func text(from start: Int) -> UnsafeBufferPointer<UInt8> {
@@ -31,7 +31,7 @@ import Glibc
         position = unsafe text.count
     }
 
-    @inline(__always) mutating func skip(_ character: Unicode.Scalar) -> Bool {
+    @inline(__always) package mutating func skip(_ character: Unicode.Scalar) -> Bool {
         guard next == UInt8(truncatingIfNeeded: character.value) else { return false }
         position &+= 1
         return true
@@ -42,7 +42,7 @@ import Glibc
     }
 
     /// Passes a string without escapes and returns its content. Stays before any other value.
-    @inline(__always) mutating func plainString() -> UnsafeBufferPointer<UInt8>? {
+    @inline(__always) package mutating func plainString() -> UnsafeBufferPointer<UInt8>? {
         guard next == 0x22 else { return nil }
         let (start, end): (Int, Int) = (position &+ 1, endOfPlainText(position &+ 1))
         guard unsafe end < text.count, unsafe text[end] == 0x22 else { return nil }
@@ -84,7 +84,7 @@ import Glibc
         return skip("c") ? 0x3c : skip("e") ? 0x3e : nil
     }
 
-    mutating func skipValue() {
+    package mutating func skipValue() {
         let first: UInt8 = next
         if Self.isLiteral(first) {
             while Self.isLiteral(next) { position &+= 1 }

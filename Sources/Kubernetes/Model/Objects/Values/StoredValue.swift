@@ -99,6 +99,20 @@ public struct StoredValue: Sendable {
         return out
     }
 
+    /// The value with other text in place of the first `count` bytes of its body. Nil unless those
+    /// precede the metadata.
+    package func replacingStart(count: Int, with start: Bytes) -> Bytes? {
+        guard Self.headerBytes + count < splicePoint else { return nil }
+        var bytes: Bytes = []
+        bytes.reserveCapacity(value.count - count + start.count)
+        bytes += Self.emptyHeader
+        bytes += start
+        bytes += body.dropFirst(count)
+        Self.patch(&bytes, at: 8, UInt32(splicePoint - count + start.count))
+        Self.patch(&bytes, at: 12, Self.checksum(of: bytes))
+        return bytes
+    }
+
     /// The member that `appendWire` puts at the splice point.
     public static func appendVersion(_ revision: Int64, isLast: Bool, to out: inout Bytes) {
         out += versionKey
