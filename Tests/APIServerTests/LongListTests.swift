@@ -140,3 +140,33 @@ import Testing
     }
     #expect(cluster.server.cache.followedCount(.secret, namespace: nil) == 37)
 }
+
+@Test(arguments: [0, 3, 60])
+func `Later pages show the first page's revision while the cache moves on`(changes: Int)
+    async throws
+{
+    let cluster = try await TestCluster()
+    let path = TestCluster.configMaps
+    var random = SeededRandom(seed: UInt64(changes))
+    for number in 100..<220 { try await cluster.create(path, TestCluster.configMap("c\(number)")) }
+    let first = await cluster.ask("GET", path + "?limit=10").json
+    let token = try #require(first.path("metadata", "continue")?.stringValue)
+    let page = "\(path)?limit=200&continue=\(token)"
+    let forms = ["application/json", "application/vnd.kubernetes.protobuf"]
+    var stored: [Bytes] = []
+    for form in forms { stored.append(await cluster.ask("GET", page, accept: form).body) }
+    try #require(JSON.parse(stored[0])["items"]?.elements.count == 110)
+    try #require(cluster.server.cache.followedCount(.configMap, namespace: nil) == nil)
+    for step in 0..<changes {
+        let name = "c\(110 + random.below(110))"
+        _ = await cluster.ask("DELETE", "\(path)/\(name)")
+        let next = step % 2 == 0 ? name : "\(name)-\(step)"
+        try await cluster.create(path, TestCluster.configMap(next, ["new": "yes"]))
+    }
+    // This loads the kind.
+    _ = await cluster.ask("GET", path + "?labelSelector=a")
+    for (form, expected) in zip(forms, stored) {
+        let isSame = await cluster.ask("GET", page, accept: form).body == expected
+        #expect(isSame, "\(form)")
+    }
+}

@@ -173,3 +173,23 @@ func `Every form shows every change`(kind: ResourceKind, cacheBytes: Int) async 
         try await cluster.check(path + "?limit=9", .configMap, shows: cluster.decoded(.configMap))
     }
 }
+
+@Test func `Every form shows large objects, from the store and from the caches`() async throws {
+    let cluster = try await TestCluster()
+    let path = TestCluster.configMaps
+    var random = SeededRandom(seed: 97)
+    for number in 0..<48 {
+        func text(_ most: Int) -> JSON {
+            .string(String(repeating: "x", count: random.below(most)))
+        }
+        var data: JSON = [:]
+        for key in 0..<random.below(4) { data["k\(key)"] = text(60_000) }
+        var json = TestCluster.configMap("m\(number)", ["all": "yes"], data)
+        json.set(["note": text(160_000)], at: "metadata", "annotations")
+        try await cluster.create(path, json)
+    }
+    let objects = try await cluster.decoded(.configMap)
+    for query in ["?limit=99", "?labelSelector=all"] {
+        try await cluster.check(path + query, .configMap, shows: objects)
+    }
+}

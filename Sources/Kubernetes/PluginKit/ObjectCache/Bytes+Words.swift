@@ -13,6 +13,20 @@ extension Array where Element == UInt8 {
     func matchLength(at start: Int, _ other: Bytes, at otherStart: Int) -> Int {
         let limit: Int = Swift.min(count - start, other.count - otherStart)
         var length: Int = 0
+        if limit >= 128 {
+            precondition(start >= 0 && otherStart >= 0, "a match outside of the bytes")
+            let left: Span<UInt8> = span
+            let right: Span<UInt8> = other.span
+            while length &+ 32 <= limit {
+                let one = unsafe left.bytes.unsafeLoadUnaligned(
+                    fromUncheckedByteOffset: start &+ length, as: SIMD4<UInt64>.self)
+                let two = unsafe right.bytes.unsafeLoadUnaligned(
+                    fromUncheckedByteOffset: otherStart &+ length, as: SIMD4<UInt64>.self)
+                let bits: SIMD4<UInt64> = one ^ two
+                if bits.x | bits.y | bits.z | bits.w != 0 { break }
+                length &+= 32
+            }
+        }
         while length + 8 <= limit {
             let difference: UInt64 = word(at: start + length) ^ other.word(at: otherStart + length)
             if difference != 0 { return length + difference.trailingZeroBitCount / 8 }

@@ -110,6 +110,9 @@ public final class CachedObject: Sendable, Hashable {
     /// What is held of the value, apart from its template.
     package var heldBytes: Int { body?.bytes.count ?? 0 }
 
+    /// The excerpt for its kind's table, if that was cut in advance.
+    package var columns: Bytes? { body?.columns }
+
     /// Its size as an item of a protobuf list, once such a list has noted it.
     public var protobufBytes: Int? {
         let noted: Int32 = body?.protobufBytes.load(ordering: .relaxed) ?? 0

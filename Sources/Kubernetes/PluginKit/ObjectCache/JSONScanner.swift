@@ -80,8 +80,6 @@ package struct JSONScanner {
 
     func isContainer(at position: Int) -> Bool { byte(position) | 0x20 == 0x7b }
 
-    func isSeparator(at position: Int) -> Bool { byte(position) == 0x2c || byte(position) == 0x3a }
-
     func end(ofValue start: Int) -> Int {
         let text: Span<UInt8> = bytes.span
         var position: Int = start
@@ -102,7 +100,7 @@ package struct JSONScanner {
 
     func endOfString(_ start: Int) -> Int { Self.endOfString(start, in: bytes.span) }
 
-    @inline(__always) private static func endOfString(_ start: Int, in text: Span<UInt8>) -> Int {
+    @inline(__always) static func endOfString(_ start: Int, in text: Span<UInt8>) -> Int {
         precondition(start >= 0 && start < .max, "a string outside of the bytes")
         let ones: UInt64 = 0x0101_0101_0101_0101
         var position: Int = start &+ 1

@@ -24,16 +24,19 @@ final class ObjectBody: Sendable {
     private let documents: DecodedDocuments?
     private let decoded: Mutex<Decoded> = Mutex(Decoded())
     let protobufBytes: Atomic<Int32> = Atomic(0)
+    /// What a table shows of a large value, which would have to be searched to its end.
+    let columns: Bytes?
 
     init(
         _ bytes: Bytes, size: Int, fields: IndexedFields, template: Template? = nil,
-        isAbridged: Bool = false, documents: DecodedDocuments?
+        isAbridged: Bool = false, columns: Bytes? = nil, documents: DecodedDocuments?
     ) {
         self.bytes = bytes
         self.size = size
         self.fields = fields
         self.template = template
         self.isAbridged = isAbridged
+        self.columns = columns
         self.documents = documents
     }
 

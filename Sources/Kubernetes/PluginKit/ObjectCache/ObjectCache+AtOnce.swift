@@ -1,4 +1,5 @@
 public import Objects
+package import Store
 
 /// Reads of what the cache holds now, for callers that cannot wait.
 extension ObjectCache {
@@ -22,6 +23,20 @@ extension ObjectCache {
             guard let namespace else { return cached.table.count }
             cached.table.register(.namespace)
             return cached.table.count(.namespace, namespace)
+        }
+    }
+
+    /// For each key, its whole object if the cache holds just that revision of it. Nil unless the
+    /// kind is loaded and follows the store. Asking does not load it.
+    package func held(_ kind: ResourceKind, _ keys: [KeyValue]) -> [CachedObject?]? {
+        feed(kind).withState { state -> [CachedObject?]? in
+            guard state.isLive, let cached = state.kinds[kind], cached.isLoaded,
+                cached.abridgement == nil
+            else { return nil }
+            return keys.map { wanted -> CachedObject? in
+                let found: CachedObject? = cached.table[wanted.key]
+                return found?.revision == wanted.modRevision && found?.body != nil ? found : nil
+            }
         }
     }
 

@@ -57,6 +57,13 @@ package struct ObjectPacker: Sendable {
             scanner, at: stored.splicePoint - 1, previous, into: &fields)
         fields.checksum = StoredValue.checksum(inHeader: stored.value)
         if kind == .pod { Self.scanPod(scanner, after: end, into: &fields) }
+        if size > Template.sizes.upperBound, kind == .secret || kind == .configMap {
+            // The checksum has just brought the value into the processor's cache.
+            let columns: Bytes = kind.rules.table.excerpt.text(of: stored)
+            return ObjectBody(
+                stored.value, size: size, fields: fields,
+                columns: columns.count <= size / 32 ? columns : nil, documents: documents)
+        }
         // A template outlives its object, which a Secret must not. The catalog of custom kinds
         // holds the whole values of definitions anyway.
         guard count > threshold, Template.sizes.contains(size), kind != .secret,

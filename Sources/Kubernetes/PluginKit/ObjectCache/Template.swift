@@ -36,44 +36,57 @@ final class Template: Sendable {
     /// Nil unless the value is compact JSON of a suitable size and depth.
     init?(_ base: ObjectBody) {
         let text: Bytes = base.value
-        var nodes: [Node] = []
-        guard Self.sizes.contains(text.count),
-            Self.index(JSONScanner(bytes: text), StoredValue.headerBytes, 0, depth: 0, &nodes)
-                == text.count
-        else { return nil }
+        guard Self.sizes.contains(text.count), let nodes = Self.index(text) else { return nil }
         self.base = base
         self.text = text
         // A copy has no room to spare.
-        self.nodes = nodes.map { $0 }
+        self.nodes = unsafe nodes.withUnsafeBufferPointer { unsafe Array($0) }
     }
 
-    /// Appends the nodes of the value at `start`, and returns its end.
-    private static func index(
-        _ scanner: JSONScanner, _ start: Int, _ parent: Int, depth: Int, _ nodes: inout [Node]
-    ) -> Int? {
-        let own: Int = nodes.count
-        let opener: UInt8 = scanner.byte(start)
-        guard depth < 48, opener > 0x20 else { return nil }
-        nodes.append(Node(start: UInt16(start), parent: UInt16(parent)))
-        var end: Int = start
-        if !scanner.isContainer(at: start) {
-            end = scanner.end(ofValue: start)
-        } else if scanner.byte(start + 1) == opener + 2 {
-            end = start + 2
-        } else {
-            repeat {
-                end = opener == UInt8(ascii: "{") ? scanner.endOfString(end + 1) : end
-                guard end == start || scanner.isSeparator(at: end),
-                    let after: Int = index(scanner, end + 1, own, depth: depth + 1, &nodes)
-                else { return nil }
-                end = after
-            } while scanner.byte(end) == UInt8(ascii: ",")
-            guard scanner.byte(end) == opener + 2 else { return nil }
-            end += 1
+    /// The nodes of a stored value; nil if it is irregular or too deep.
+    private static func index(_ value: Bytes) -> [Node]? {
+        let text: Span<UInt8> = value.span
+        var nodes: [Node] = []
+        nodes.reserveCapacity(text.count / 8)
+        // `parent` is the innermost open container, and `closer` the byte that ends it.
+        var (position, parent, depth): (Int, Int, Int) = (StoredValue.headerBytes, 0, 0)
+        var closer: UInt8 = 0
+        while position + 1 < text.count, depth < 48, text[position] > 0x20 {
+            let first: UInt8 = text[position]
+            var node = Node(start: UInt16(position), parent: UInt16(parent))
+            // Brackets and braces differ only in bit 0x20.
+            let isContainer: Bool = first | 0x20 == 0x7b
+            if isContainer, text[position + 1] != first + 2 {
+                (parent, depth, closer) = (nodes.count, depth + 1, first + 2)
+                nodes.append(node)
+            } else {
+                if isContainer {
+                    position += 2
+                } else if first == 0x22 {
+                    position = JSONScanner.endOfString(position, in: text)
+                } else {
+                    position = JSONScanner(bytes: value).end(ofValue: position)
+                }
+                (node.end, node.next) = (UInt16(position), UInt16(nodes.count + 1))
+                guard node.end > node.start else { return nil }
+                nodes.append(node)
+                while depth > 0, position < text.count, text[position] == closer {
+                    position += 1
+                    nodes[parent].end = UInt16(position)
+                    nodes[parent].next = node.next
+                    (parent, depth) = (Int(nodes[parent].parent), depth - 1)
+                    closer = text[Int(nodes[parent].start)] + 2
+                }
+                if position == text.count { return depth == 0 ? nodes : nil }
+                guard depth > 0, text[position] == UInt8(ascii: ",") else { return nil }
+            }
+            if closer == UInt8(ascii: "}") {
+                position = JSONScanner.endOfString(position + 1, in: text)
+                guard position < text.count, text[position] == UInt8(ascii: ":") else { return nil }
+            }
+            position += 1
         }
-        nodes[own].end = UInt16(end)
-        nodes[own].next = UInt16(nodes.count)
-        return end > start ? end : nil
+        return nil
     }
 
     // MARK: Encoding

@@ -1,5 +1,6 @@
 import Basics
 import Documents
+import ObjectCache
 import Objects
 
 /// Gives the objects of one read in the form that its client wants. It takes their bytes from the
@@ -17,6 +18,10 @@ struct Representer: Sendable {
     private let scope: String
     /// The members that the items of a built-in kind's list leave out.
     private let typeMembers: Bytes
+    /// What precedes the metadata of a partial object in JSON.
+    private let partialStart: Bytes
+    private static let cellsKey: Bytes = Bytes(#"{"cells":"#.utf8)
+    private static let objectKey: Bytes = Bytes(#","object":"#.utf8)
 
     init(_ kind: ResourceKind, as wanted: Representation, cache: RepresentationCache?, for use: Use)
     {
@@ -27,6 +32,10 @@ struct Representer: Sendable {
         typeMembers =
             use == .list
             ? Bytes(#""kind":"\#(kind.kind)","apiVersion":"\#(kind.apiVersion)","#.utf8) : []
+        let partial: String = #"{"kind":"PartialObjectMetadata","apiVersion":"meta.k8s.io/"#
+        partialStart =
+            wanted.form == .full
+            ? [] : Bytes(#"\#(partial)\#(wanted.metaVersion)","metadata":"#.utf8)
     }
 
     /// A response with one object.
@@ -44,15 +53,27 @@ struct Representer: Sendable {
     }
 
     /// An item of a list or a row of a table, without what separates it from the others.
-    func element(_ item: ReadItem, memo: TranscodingMemo? = nil) throws(APIError) -> Bytes {
-        if wanted.media == .protobuf { return try message(item, memo) }
+    func element(_ item: ReadItem, memo: TranscodingMemo? = nil) throws(APIError)
+        -> ArraySlice<UInt8>
+    {
+        if wanted.media == .protobuf {
+            if let part: ArraySlice<UInt8> = metadataOfWhole(item) { return part }
+            return try bytes(messageForm, item, memo)[...]
+        }
         let text: Bytes =
             switch wanted.form {
             case .full: try bytes(kind.custom == nil ? .listItem : .json, item)
             case .metadata: try text(item, withHeaders: false)
             case .table: try row(item)
             }
-        return wanted.media == .json ? text : YAML.bytes([try parse(text, item)])
+        if wanted.media == .json { return text[...] }
+        return YAML.bytes([try parse(text, item)])[...]
+    }
+
+    /// The same if it takes only a lookup.
+    func cachedElement(_ item: ReadItem) -> ArraySlice<UInt8>? {
+        guard wanted.media == .protobuf else { return nil }
+        return metadataOfWhole(item) ?? cache?.find(key(messageForm, item))?[...]
     }
 
     /// Adds nothing if it throws.
@@ -94,17 +115,24 @@ struct Representer: Sendable {
             ? (kind.apiVersion, kind.kind) : ("meta.k8s.io/v1", "PartialObjectMetadata")
     }
 
+    private var messageForm: Form { wanted.form == .full ? .protobuf : .metadataProtobuf }
+
     private func message(_ item: ReadItem, _ memo: TranscodingMemo? = nil) throws(APIError) -> Bytes
     {
-        if wanted.form == .full { return try bytes(.protobuf, item, memo) }
-        // Field 1 of every stored kind is its metadata, which is all that this message has.
-        if kind.storageKind === kind, let whole: Bytes = cache?.find(key(.protobuf, item)) {
-            var reader = ProtobufReader(whole, in: whole.indices)
-            if case (1, .bytes(let metadata))? = try? reader.field() {
-                return Bytes(whole[..<metadata.upperBound])
-            }
-        }
-        return try bytes(.metadataProtobuf, item, memo)
+        if let part: ArraySlice<UInt8> = metadataOfWhole(item) { return Bytes(part) }
+        return try bytes(messageForm, item, memo)
+    }
+
+    /// Field 1 of every stored kind is its metadata, which is all that a partial object has.
+    private func metadataOfWhole(_ item: ReadItem) -> ArraySlice<UInt8>? {
+        guard wanted.form != .full, kind.storageKind === kind,
+            let whole: Bytes = cache?.find(key(.protobuf, item))
+        else { return nil }
+        var reader = ProtobufReader(whole, in: whole.indices)
+        guard case (1, .bytes(let metadata))? = try? reader.field() else { return nil }
+        let part: ArraySlice<UInt8> = whole[..<metadata.upperBound]
+        // A slow client must not keep a large object in memory for a small part of it.
+        return whole.count <= 2 * part.count ? part : Bytes(part)[...]
     }
 
     private func text(_ item: ReadItem, withHeaders: Bool) throws(APIError) -> Bytes {
@@ -126,9 +154,7 @@ struct Representer: Sendable {
     private func appendPartialObject(_ item: ReadItem, to out: inout Bytes) throws(APIError) {
         let metadata: Bytes = try bytes(.metadata, item)
         out.reserveCapacity(out.count + metadata.count + 96)
-        out += #"{"kind":"PartialObjectMetadata","apiVersion":"meta.k8s.io/"#.utf8
-        out += wanted.metaVersion.utf8
-        out += #"","metadata":"#.utf8
+        out += partialStart
         out += metadata
         out.append(UInt8(ascii: "}"))
     }
@@ -139,9 +165,11 @@ struct Representer: Sendable {
         if kind.custom != nil, item.shownRevision > 0 {
             shown.set(.string(String(item.shownRevision)), at: "metadata", "resourceVersion")
         }
-        var out = Bytes(#"{"cells":"#.utf8)
+        var out: Bytes = []
+        out.reserveCapacity(224)
+        out += Self.cellsKey
         JSON.array(kind.rules.table.cells(shown, now: .now())).write(to: &out)
-        out += #","object":"#.utf8
+        out += Self.objectKey
         switch wanted.includedObject {
         case .none: out += "null".utf8
         case .metadata: try appendPartialObject(item, to: &out)
@@ -160,7 +188,11 @@ struct Representer: Sendable {
     private func bytes(_ form: Form, _ item: ReadItem, _ memo: TranscodingMemo? = nil)
         throws(APIError) -> Bytes
     {
-        let isCopy: Bool = (form == .json || form == .listItem) && kind.storageKind === kind
+        // Copying these from the stored text costs less than the fresh memory to keep them.
+        let isCopy: Bool =
+            form == .metadata
+            ? item.valueBytes <= 32 << 10
+            : (form == .json || form == .listItem) && kind.storageKind === kind
         // Keeping a small form costs a get more than a later one is likely to save.
         let isSmallGet: Bool = use == .get && item.valueBytes < 4096
         guard !isSmallGet, !isCopy || use == .sharedEvent, let cache, !item.key.isEmpty else {
@@ -179,7 +211,9 @@ struct Representer: Sendable {
         let source: StoredItem = try item.stored(as: kind)
         switch form {
         case .converted: return source.stored.value
-        case .columns: return kind.rules.table.excerpt.text(of: source.stored)
+        case .columns:
+            if case .cached(let object) = item.source, let known = object.columns { return known }
+            return kind.rules.table.excerpt.text(of: source.stored)
         case .json: return try source.text()
         case .listItem:
             if kind.storageKind === kind, source.revision > 0,

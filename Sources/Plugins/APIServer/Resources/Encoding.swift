@@ -27,7 +27,7 @@ extension Representation {
         let representer = Representer(kind, as: self, cache: nil, for: .list)
         var elements: Bytes = []
         for item in items {
-            let element: Bytes = try representer.element(ReadItem(item))
+            let element: ArraySlice<UInt8> = try representer.element(ReadItem(item))
             beginElement(size: element.count, isFirst: elements.isEmpty, in: &elements)
             elements += element
         }
@@ -65,10 +65,14 @@ extension Representation {
         case .json: if !isFirst { out.append(UInt8(ascii: ",")) }
         case .yaml: if isFirst { out.append(0x0a) }
         case .protobuf:
-            // Every list has its items in this field.
-            var head = ProtobufWriter()
-            head.beginElement(2, count: size)
-            out += head.bytes
+            // Every list has its items in field 2.
+            out.append(2 << 3 | 2)
+            var rest: Int = size
+            while rest >= 0x80 {
+                out.append(UInt8(truncatingIfNeeded: rest) | 0x80)
+                rest >>= 7
+            }
+            out.append(UInt8(rest))
         }
     }
 

@@ -6,8 +6,8 @@ import Objects
 /// The unsent part of a long list, which is encoded as the client reads it.
 struct ListRemainder: Sendable {
     private var cursor: ListCursor
-    /// The encoded items that precede the cursor's, the next one last.
-    private var elements: [Bytes] = []
+    /// The encoded items that precede the cursor's, the next one last. Each starts at index 0.
+    private var elements: [ArraySlice<UInt8>] = []
     /// How much of the next element has been sent.
     private var offset: Int = 0
     private var hasItems: Bool = false
@@ -17,7 +17,9 @@ struct ListRemainder: Sendable {
 
     private var wanted: Representation { cursor.representer.wanted }
 
-    /// The start of a list. A short list is complete.
+    /// The start of a list. A short list is complete. Without `@concurrent`, an optimized build
+    /// stays on the event loop although the caller prefers another executor.
+    @concurrent
     static func response(_ cursor: ListCursor, metadata: JSON) async throws(APIError) -> APIResponse
     {
         var rest = ListRemainder(cursor)
@@ -50,7 +52,12 @@ struct ListRemainder: Sendable {
         var out: Bytes = start
         let wanted: Representation = wanted
         while out.count < APIResponse.partBytes {
-            if let element: Bytes = elements.last {
+            if let element: ArraySlice<UInt8> = elements.last {
+                if !hasItems {
+                    let bytes: Int = elements.reduce(out.count) { $0 + $1.count + 8 }
+                    out.reserveCapacity(
+                        min(cursor.isAtEnd ? bytes : .max, APIResponse.partBytes) + 16)
+                }
                 if offset == 0 {
                     wanted.beginElement(size: element.count, isFirst: !hasItems, in: &out)
                     bytesLeft -= ProtobufWriter.elementBytes(element.count)
@@ -61,6 +68,7 @@ struct ListRemainder: Sendable {
                 offset = part.endIndex == element.count ? 0 : part.endIndex
                 if offset == 0 { elements.removeLast() }
             } else if !cursor.isAtEnd {
+                if takeCachedElements() { continue }
                 try await withTaskExecutorPreference(offLoop(if: cursor.isLong)) {
                     () async throws(APIError) in try await encodeBatch()
                 }
@@ -76,9 +84,28 @@ struct ListRemainder: Sendable {
         return out
     }
 
+    /// Takes the next items as far as they are encoded already, which costs less than leaving the
+    /// event loop. Returns whether there were any.
+    private mutating func takeCachedElements() -> Bool {
+        guard cursor.selection.kind.custom == nil else { return false }
+        var bytes: Int = 0
+        for object in cursor.cached.prefix(64) {
+            guard bytes < APIResponse.partBytes,
+                let element = cursor.representer.cachedElement(ReadItem(object))
+            else { break }
+            elements.append(element)
+            bytes += element.count
+        }
+        elements.reverse()
+        // An empty slice would keep its whole array alive.
+        let rest: ArraySlice<CachedObject> = cursor.cached.dropFirst(elements.count)
+        cursor.cached = rest.isEmpty ? [] : rest
+        return !elements.isEmpty
+    }
+
     private mutating func encodeBatch() async throws(APIError) {
         let items: [ReadItem] = try await cursor.next()
-        elements = try encode(items).reversed()
+        elements = try encode(items, cursor.representer.memo(count: items.count)).reversed()
     }
 
     /// Goes over all items before any is sent: protobuf states a list's length first, and a failed
@@ -86,6 +113,8 @@ struct ListRemainder: Sendable {
     private mutating func lookAhead() async throws(APIError) {
         var ahead: ListCursor = cursor
         var isHolding: Bool = true
+        var memo: TranscodingMemo?
+        let notesSizes: Bool = notesSizes
         while !ahead.isAtEnd {
             if Task.isCancelled { throw .timeout("the list was cancelled") }
             if notesSizes, let known: Int = ahead.cached.first?.protobufBytes {
@@ -96,7 +125,8 @@ struct ListRemainder: Sendable {
             }
             let items: [ReadItem] = try await ahead.next()
             guard isHolding || wanted.media == .protobuf else { continue }
-            let batch: [Bytes] = try encode(items)
+            if memo == nil { memo = cursor.representer.memo(count: items.count) }
+            let batch: [ArraySlice<UInt8>] = try encode(items, memo)
             for element in batch { bytesLeft += ProtobufWriter.elementBytes(element.count) }
             guard isHolding else { continue }
             elements += batch
@@ -113,11 +143,12 @@ struct ListRemainder: Sendable {
         return wanted.media == .protobuf && wanted.form == .full && kind.storageKind === kind
     }
 
-    private func encode(_ items: [ReadItem]) throws(APIError) -> [Bytes] {
+    private func encode(_ items: [ReadItem], _ memo: TranscodingMemo?) throws(APIError)
+        -> [ArraySlice<UInt8>]
+    {
         let (representer, notesSizes): (Representer, Bool) = (cursor.representer, notesSizes)
-        let memo: TranscodingMemo? = representer.memo(count: items.count)
         return try items.map { item throws(APIError) in
-            let element: Bytes = try representer.element(item, memo: memo)
+            let element: ArraySlice<UInt8> = try representer.element(item, memo: memo)
             if notesSizes, case .cached(let object) = item.source {
                 object.note(protobufBytes: element.count)
             }

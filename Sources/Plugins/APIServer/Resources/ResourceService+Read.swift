@@ -128,11 +128,16 @@ extension ResourceService {
     ) async throws(APIError) -> CachedList? {
         // Version 0 must be served without a quorum, which loading a kind may need.
         if options.version == 0, cache.version(of: [selection.selector.kind]) == nil { return nil }
+        let selector: ObjectSelector = selection.selector
+        // Sorting a few objects costs less than leaving the event loop.
+        let count: Int? =
+            selection.isEverything
+            ? cache.followedCount(selector.kind, namespace: selector.namespace) : nil
         do throws(StoreError) {
             let list: CachedList = try await withTaskExecutorPreference(
-                offLoop(if: !selection.isIndexed)
+                offLoop(if: !selection.isIndexed && count ?? .max > 256)
             ) { () async throws(StoreError) in
-                try await cache.list(selection.selector, options.version == nil ? .current : .local)
+                try await cache.list(selector, options.version == nil ? .current : .local)
             }
             return list.revision >= options.version ?? 0 ? list : nil
         } catch {
@@ -169,13 +174,21 @@ extension ResourceService {
         if request.revision == 0 { request.revision = response.revision }
         request.isSerializable = true
         var pages = RangePages(request)
-        if first.keysOnly, !response.keyValues.isEmpty { cursor.unfetched = pages }
+        if first.keysOnly, !response.keyValues.isEmpty {
+            if options.exactVersion(limit: asked) == nil,
+                let held = try await heldObjects(response.keyValues, at: request.revision, cursor)
+            {
+                cursor.cached = held[...]
+            } else {
+                cursor.unfetched = pages
+            }
+        }
         var page = Page(revision: request.revision)
         var (count, bytes): (Int64, Int) = (0, 0)
         while true {
             for (index, found) in response.keyValues.enumerated() where selection.matches(found) {
                 (count, bytes) = (count + 1, bytes + found.value.count)
-                if cursor.unfetched == nil { cursor.fetched.append(found) }
+                if !first.keysOnly, cursor.unfetched == nil { cursor.fetched.append(found) }
                 guard count == limit, response.more || index < response.keyValues.count - 1
                 else { continue }
                 page.next = selection.token(after: found.key, at: page.revision)
@@ -194,6 +207,31 @@ extension ResourceService {
             if limit == 0 { return page }
             response = try await firstRange(next, options, isPinned: true)
         }
+    }
+
+    /// The objects of a page's keys, if the cache has nearly all of them as they were at the page's
+    /// revision. The others are read one by one.
+    private func heldObjects(_ keys: [KeyValue], at revision: Int64, _ cursor: ListCursor)
+        async throws(APIError) -> [CachedObject]?
+    {
+        let kind: ResourceKind = cursor.selection.selector.kind
+        // The cache is locked while it looks the keys up.
+        guard store.newestRevision != nil, keys.count <= 10_000,
+            var held: [CachedObject?] = cache.held(kind, keys)
+        else { return nil }
+        let changed: [Int] = held.indices.filter { held[$0] == nil }
+        guard changed.count <= keys.count / 16 else { return nil }
+        var bytes: Int = 0
+        for index in changed {
+            var request = RangeRequest(.key(keys[index].key), revision: revision)
+            request.isSerializable = true
+            let response = try await firstRange(request, cursor.options, isPinned: true)
+            guard let found: KeyValue = response.keyValues.first else { return nil }
+            bytes += found.value.count
+            guard bytes <= ListCursor.heldBytesMax else { return nil }
+            held[index] = CachedObject(found, kind: kind)
+        }
+        return held.compactMap { $0 }
     }
 
     func firstRange(
