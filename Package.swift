@@ -574,12 +574,7 @@ func library(_ path: String, _ imports: String, name: String? = nil) -> Target {
 }
 
 func module(_ path: String, _ imports: String) -> Target {
-    let target: Target = library("Sources/" + path, imports)
-    // The upper modules repeat many specializations, of which the linker can then keep one each.
-    if !isQuick, !["Support/", "Storage/", "Kubernetes/Model/"].contains(where: path.hasPrefix) {
-        target.swiftSettings?.append(.unsafeFlags(["-Xfrontend", "-function-sections"]))
-    }
-    return target
+    library("Sources/" + path, imports)
 }
 
 func program(_ path: String, _ imports: String, _ linking: [LinkerSetting] = []) -> Target {
