@@ -3,6 +3,7 @@
 import json
 import os
 import pathlib
+import random
 import unittest
 
 from cluster import MARTLET, Cluster, run, wait_for
@@ -81,6 +82,18 @@ class ImportedImages(PodTools, unittest.TestCase):
         done = self.image("import", bad.save(self.archive, "kept:1"), check=False)
         self.assertIn("cannot import", done.err)
         self.assertEqual(self.note("kept", "kept:1"), "good")
+
+    def test_a_linked_layer_is_read_and_removed_as_a_copied_one_is(self):
+        for name, size, links in ("copied", 7 << 20, 1), ("linked", 9 << 20, 2):
+            content = random.Random(size).randbytes(size)
+            image = Image({"/data": content}, Cmd=["sha256sum", "/data"])
+            self.load(image, f"{name}:1")
+            blob = self.data / "imported-images/blobs" / digest(image.layers[-1]).replace(":", "/")
+            self.assertEqual(blob.stat().st_nlink, links)
+            self.assertEqual("sha256:" + self.note(name, f"{name}:1").split()[0], digest(content))
+            self.cluster.kubectl("delete", "pod", name)
+            self.image("remove", f"{name}:1")
+            wait_for("the layer is gone", lambda image=image: self.copies(image) == 0)
 
     def test_a_replaced_image_goes_with_its_last_container(self):
         first, second, third = map(version, "123")

@@ -1,4 +1,5 @@
 package import HostFiles
+import Specification
 package import Supervisor
 
 /// One process that a host runs.
@@ -11,6 +12,11 @@ package struct HostProcess: Equatable {
     package let identity: [String]
     /// Relative to the data directory.
     package let logPath: String
+
+    /// Its command line, without the program.
+    package func arguments(dataDir: String) -> [String] {
+        [command, "--data-dir", dataDir] + identity + [HostSpecification.marker]
+    }
 
     /// Those of a local cluster, servers first.
     package static func local(_ layout: ClusterLayout, isSimulated: Bool) -> [HostProcess] {

@@ -145,8 +145,7 @@ package struct Launcher: Sendable {
         return host.processes.map { process in
             ChildProcess(
                 name: process.name, role: process.role,
-                arguments: [process.command, "--data-dir", directory.path] + process.identity
-                    + [HostSpecification.marker],
+                arguments: process.arguments(dataDir: directory.path),
                 variables: [handOver], logPath: "\(directory.path)/\(process.logPath)",
                 pidPath: directory.pidPath(process.name))
         }

@@ -68,6 +68,15 @@ public struct Martlet: AsyncParsableCommand {
     }
 
     private static func run(_ arguments: [String]) async {
+        if let child = SupervisedCommand(arguments) {
+            do {
+                if let host = try parsing(HostSpecification.takeHandedOver) {
+                    return try await child.run(host)
+                }
+            } catch {
+                exit(withError: error)
+            }
+        }
         if let message = CommandSuggestion.message(for: arguments) {
             reportError(CommandError(message))
             exit(withError: ExitCode.validationFailure)
@@ -76,7 +85,9 @@ public struct Martlet: AsyncParsableCommand {
         if invocation.asksForStartHelp { return say(StartCommand.everydayHelp) }
         for warning in invocation.warnings { say(warning, to: 2) }
         do {
-            var command = try parse(invocation)
+            var command = try parsing(isStart: invocation.command == StartCommand.self) {
+                try invocation.parse(handedOver: try HostSpecification.takeHandedOver())
+            }
             try (command as? any HostCommand)?.specification().kubernetes.log.apply()
             try await reportingErrors { try ClusterUse.begin(command) }
             if var asynchronous = command as? any AsyncParsableCommand {
@@ -89,12 +100,13 @@ public struct Martlet: AsyncParsableCommand {
         }
     }
 
-    private static func parse(_ invocation: Invocation) throws -> any ParsableCommand {
+    private static func parsing<Value>(isStart: Bool = false, _ body: () throws -> Value) throws
+        -> Value
+    {
         do {
-            return try invocation.parse(handedOver: try HostSpecification.takeHandedOver())
+            return try body()
         } catch let error as CommandError {
             reportError(error)
-            let isStart: Bool = invocation.command == StartCommand.self
             throw isStart ? ExitCode(error.exitCode) : ExitCode.validationFailure
         }
     }

@@ -324,6 +324,7 @@ package struct AgentProcess {
 
     private func reportWhenReady(_ store: RemoteStore, _ runtime: any ContainerRuntime) async {
         var told: String?
+        var pause: Int = 0
         let key = ResourceKind.node.key(namespace: "", name: node)
         while !Task.isCancelled {
             let problem: String? = runtime.problem
@@ -339,7 +340,8 @@ package struct AgentProcess {
                 link?.send(.ready)
                 return
             }
-            try? await Task.sleep(for: .milliseconds(50))
+            pause = min(pause + 2, 50)
+            try? await Task.sleep(for: .milliseconds(pause))
         }
     }
 

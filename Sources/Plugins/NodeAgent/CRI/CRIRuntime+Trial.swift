@@ -21,6 +21,12 @@ extension CRIRuntime {
     /// - Parameter excusesShortage: for a node that is Ready. It must not lose its pods for being
     ///   full or busy.
     public func trySandbox(excusesShortage: Bool = false) async {
+        await runTrial(excusesShortage: excusesShortage, leavesSandbox: false)
+    }
+
+    /// With `leavesSandbox`, one that has started stays for `removeLeftTrial`. Its removal takes
+    /// longer than its start, and tells nothing about the node.
+    func runTrial(excusesShortage: Bool = false, leavesSandbox: Bool) async {
         guard let daemon else { return }
         var problem: String?
         // One that an outage has left would hold the name.
@@ -37,8 +43,20 @@ extension CRIRuntime {
                 problem = "no sandbox starts: \(cause)\(daemon.advice)"
             }
         }
-        await removeTrials()
+        if problem == nil, leavesSandbox {
+            state.update { $0.hasLeftTrial = true }
+        } else {
+            await removeTrials()
+        }
         state.update { [problem] in $0.trialProblem = problem }
+    }
+
+    /// Removes what `checkHost` has left. A stop waits for it, and a cancellation does not end it.
+    func removeLeftTrial() async {
+        state.update { $0.sandboxesStarting += 1 }
+        defer { state.update { $0.sandboxesStarting -= 1 } }
+        guard state.update({ Swift.exchange(&$0.hasLeftTrial, with: false) }) else { return }
+        await Task { await removeTrials() }.value
     }
 
     private func startTrial() async throws(CRIError) {

@@ -10,11 +10,11 @@ extension CRIRuntime {
     private static let trialPauseMilliseconds: UInt64 = 30_000
 
     /// Checks the host, and tries a sandbox unless one runs with this configuration. Returns what
-    /// is wrong but leaves the node Ready; `monitor` also reports that as events.
+    /// is wrong but leaves the node Ready; `monitor` reports that, and removes the sandbox.
     public func checkHost() async -> [String] {
         let hasSandbox: Bool = state.value.sandboxes.values.contains(where: \.pod.isReady)
         if let daemon, daemon.isOnTrial || !hasSandbox {
-            await trySandbox()
+            await runTrial(leavesSandbox: true)
             await concludeTrial(of: daemon)
         }
         var found: [(reason: String, message: String)] = []
@@ -44,6 +44,7 @@ extension CRIRuntime {
     /// Runs until the task is cancelled or the node stops.
     func keepReady() async {
         for (reason, message) in state.value.startWarnings { warn(reason, message) }
+        await removeLeftTrial()
         var nextTrial = MonotonicTime.now()
         while (try? await Task.sleep(for: .seconds(5))) != nil {
             // A stop waits for this round, and then removes what it has made.
@@ -111,12 +112,17 @@ extension CRIRuntime {
         }
     }
 
-    func importBuiltInImages() async throws {
+    static func buildImages(_ files: ContainerdFiles) -> Task<Void, any Error> {
+        Task { try await onThread { try BuiltInImages.build(in: files.imageBuild) } }
+    }
+
+    /// - Parameter building: from `buildImages`, if that has been called already.
+    func importBuiltInImages(_ building: Task<Void, any Error>? = nil) async throws {
         guard let daemon, let images else { return }
-        let folder: String = daemon.files.run + "/build"
+        let folder: String = daemon.files.imageBuild
         var failure: (any Error)?
         do {
-            try await host.blocking { try BuiltInImages.build(in: folder) }
+            try await (building ?? Self.buildImages(daemon.files)).value
             try await images.importFolder(folder)
             for name in [BuiltInImages.sandbox, BuiltInImages.busybox] {
                 try await images.wait(for: name, isPresent: true)

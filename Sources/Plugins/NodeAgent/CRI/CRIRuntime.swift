@@ -43,6 +43,8 @@ public final class CRIRuntime: ContainerRuntime {
         var hasStoppedEverything: Bool = false
         var problem: String?
         var trialProblem: String?
+        /// Whether the sandbox of a trial that succeeded is still to be removed.
+        var hasLeftTrial: Bool = false
         /// What sandboxes need, and the agent cannot restore.
         var loss: String?
         /// Whether a pod's sandbox has failed since the last trial.
@@ -83,6 +85,7 @@ public final class CRIRuntime: ContainerRuntime {
         let state = Watched(State())
         let address: UInt32
         var registries: RegistryFiles?
+        var building: Task<Void, any Error>?
         switch backend {
         case .containerd(let mirrors, let file, let outlivesAgent):
             let files = ContainerdFiles(nodeDirectory: directory, clusterID: clusterID)
@@ -93,6 +96,8 @@ public final class CRIRuntime: ContainerRuntime {
                 return try Containerd(files, network: network, outlivesAgent: outlivesAgent)
             }
             if daemon.driver == .cgroupfs { EnclosingCgroup().delegate() }
+            // A new node builds its images while containerd starts.
+            if !Files.exists(files.root + "/data") { building = Self.buildImages(files) }
             try await daemon.start { text in
                 log.warning(text)
                 state.value.handler(.warning(reason: "ContainerRuntimeRestarted", message: text))
@@ -132,7 +137,7 @@ public final class CRIRuntime: ContainerRuntime {
         self.state = state
         self.log = log
         host.pool.start()
-        try await prepare()
+        try await prepare(building)
     }
 
     /// Drop-in files under which containerd does not serve CRI are refused.
@@ -160,7 +165,7 @@ public final class CRIRuntime: ContainerRuntime {
         }
     }
 
-    private func prepare() async throws {
+    private func prepare(_ building: Task<Void, any Error>?) async throws {
         try await adopt()
         if let networkFile {
             if network.hasMoved { await stopPods(graceMilliseconds: 1_000) }
@@ -185,7 +190,7 @@ public final class CRIRuntime: ContainerRuntime {
         try network.makeBridge()
         let tags: [String] = try await images.list().flatMap(\.tags)
         if tags.contains(BuiltInImages.sandbox), tags.contains(BuiltInImages.busybox) { return }
-        try await importBuiltInImages()
+        try await importBuiltInImages(building)
     }
 
     private func adopt() async throws {
@@ -222,6 +227,7 @@ public final class CRIRuntime: ContainerRuntime {
 
     public func stopEverything(graceMilliseconds: UInt64) async {
         state.update { $0.isStopping = true }
+        await removeLeftTrial()
         await state.wait { $0.sandboxesStarting == 0 }
         await stopPods(graceMilliseconds: graceMilliseconds)
         networkFile?.remove()

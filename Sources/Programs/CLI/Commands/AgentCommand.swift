@@ -61,10 +61,15 @@ struct AgentCommand: AsyncParsableCommand, HostCommand {
             throw ValidationError("\(flag) needs --server")
         }
         if runsHost { return try await runJoinedHost() }
-        let node: String = node ?? "node-1"
+        try await Self.run(
+            node ?? "node-1", in: DataDirectory(dataDir ?? ".martlet"), specification().kubernetes)
+    }
+
+    static func run(_ node: String, in directory: DataDirectory, _ kubernetes: KubernetesOptions)
+        async throws
+    {
         let link = SupervisorLink()
         try await reportingErrors(to: link) {
-            let directory = DataDirectory(dataDir ?? ".martlet")
             let layout = try directory.readLayout()
             guard layout.nodes.contains(node) else {
                 throw CommandError("\(node) is no node of \(directory.path)")
@@ -85,7 +90,7 @@ struct AgentCommand: AsyncParsableCommand, HostCommand {
             }
             let process = AgentProcess(
                 directory: directory, layout: layout, node: node, log: .process, link: link,
-                kubernetes: try specification().kubernetes)
+                kubernetes: kubernetes)
             try await process.run(until: stop, hurry: hurry) {
                 wasSignalled.withLock { $0 } ? .signal : .supervisorGone
             }

@@ -11,6 +11,7 @@ import Supervisor
 extension BackupCommand {
     struct List: AsyncParsableCommand {
         static let configuration = CommandConfiguration(
+            commandName: "list",
             abstract: "List the backups and scheduled snapshots of all servers.")
 
         @Argument(help: "List this repository instead, which needs no cluster.")

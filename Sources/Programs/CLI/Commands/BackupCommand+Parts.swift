@@ -228,7 +228,7 @@ extension BackupCommand {
 
     struct Extract: AsyncParsableCommand {
         static let configuration = CommandConfiguration(
-            abstract: "Write the files of a claim in a backup to a folder.",
+            commandName: "extract", abstract: "Write the files of a claim in a backup to a folder.",
             discussion: """
                 Needs a source, but no cluster. The files keep their owners only if root runs it. \
                 Of a damaged copy, it writes the files that are whole and names the rest. Exits \

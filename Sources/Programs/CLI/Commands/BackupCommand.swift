@@ -25,6 +25,7 @@ struct BackupCommand: ParsableCommand {
 
     struct Now: AsyncParsableCommand {
         static let configuration = CommandConfiguration(
+            commandName: "now",
             abstract: "Take the next scheduled backup at once, and wait for it.",
             discussion: """
                 The running server writes to its folder, and to the remote and the repository if \
@@ -50,7 +51,7 @@ struct BackupCommand: ParsableCommand {
 
     struct Save: AsyncParsableCommand {
         static let configuration = CommandConfiguration(
-            abstract: "Save a backup of a running or stopped cluster.",
+            commandName: "save", abstract: "Save a backup of a running or stopped cluster.",
             discussion: """
                 FILE is verified and written atomically. It is not encrypted, and gives full \
                 control of the cluster. Volumes are copied after the store, and each claim is \
@@ -173,7 +174,7 @@ struct BackupCommand: ParsableCommand {
 
     struct Verify: AsyncParsableCommand, ClusterFlags {
         static let configuration = CommandConfiguration(
-            abstract: "Check every byte of a backup, and list its claims.",
+            commandName: "verify", abstract: "Check every byte of a backup, and list its claims.",
             discussion: """
                 Exits with 0 if it is valid, and with 1 if not. An encrypted backup is decrypted \
                 into a file without a name in TMPDIR or /var/tmp; without room there, it exits \

@@ -85,6 +85,7 @@ struct CertificateCommand: ParsableCommand {
 
     struct List: AsyncParsableCommand {
         static let configuration = CommandConfiguration(
+            commandName: "list",
             abstract: "List the certificates in the data directory, and when they expire.")
 
         @OptionGroup var place: AnyDirectoryFlags

@@ -45,7 +45,7 @@ struct ConfigCommand: ParsableCommand {
 
     struct Get: AsyncParsableCommand {
         static let configuration: CommandConfiguration = CommandConfiguration(
-            abstract: "List the settings, or print one value.")
+            commandName: "get", abstract: "List the settings, or print one value.")
 
         @Argument(help: "A setting, such as backup-every.") var key: String?
         @OptionGroup var place: Place
@@ -107,7 +107,7 @@ struct ConfigCommand: ParsableCommand {
 
     struct Unset: AsyncParsableCommand {
         static let configuration: CommandConfiguration = CommandConfiguration(
-            abstract: "Give a setting its default on all servers.")
+            commandName: "unset", abstract: "Give a setting its default on all servers.")
 
         @Argument(help: "A setting, such as backup-every.") var key: String
         @OptionGroup var place: Place
@@ -119,7 +119,7 @@ struct ConfigCommand: ParsableCommand {
 
     struct History: AsyncParsableCommand {
         static let configuration: CommandConfiguration = CommandConfiguration(
-            abstract: "List the last 100 changes of the settings.")
+            commandName: "history", abstract: "List the last 100 changes of the settings.")
 
         @Argument(help: "Only those of this setting.") var key: String?
         @OptionGroup var place: Place
@@ -146,7 +146,7 @@ struct ConfigCommand: ParsableCommand {
 
     struct Undo: AsyncParsableCommand {
         static let configuration: CommandConfiguration = CommandConfiguration(
-            abstract: "Take back a change of the settings.")
+            commandName: "undo", abstract: "Take back a change of the settings.")
 
         @Argument(help: "A number from `martlet config history`. By default the latest change.")
         var change: Int64?

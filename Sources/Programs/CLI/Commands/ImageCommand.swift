@@ -26,6 +26,7 @@ struct ImageCommand: AsyncParsableCommand {
 
     struct Import: AsyncParsableCommand, ClusterFlags {
         static let configuration = CommandConfiguration(
+            commandName: "import",
             abstract: "Load an archive, or an image of Docker or Podman, into every node.",
             discussion: "The cluster keeps a copy for the nodes that --nodes adds later.")
 
@@ -106,7 +107,8 @@ struct ImageCommand: AsyncParsableCommand {
     }
 
     struct List: AsyncParsableCommand {
-        static let configuration = CommandConfiguration(abstract: "List the nodes' images.")
+        static let configuration = CommandConfiguration(
+            commandName: "list", abstract: "List the nodes' images.")
 
         @OptionGroup var location: Location
 
@@ -142,6 +144,7 @@ struct ImageCommand: AsyncParsableCommand {
 
     struct Remove: AsyncParsableCommand {
         static let configuration = CommandConfiguration(
+            commandName: "remove",
             abstract: "Remove an image from every node. Running containers are not affected.")
 
         @Argument(help: "The image's name or id.")

@@ -26,6 +26,10 @@ struct NetworkCommand: AsyncParsableCommand, HostCommand {
     }
 
     func run() async throws {
+        try await Self.run(in: DataDirectory(dataDir), specification().kubernetes)
+    }
+
+    static func run(in directory: DataDirectory, _ kubernetes: KubernetesOptions) async throws {
         let link: SupervisorLink? = SupervisorLink()
         try await reportingErrors(to: link) {
             let stop = StopLatch()
@@ -38,10 +42,8 @@ struct NetworkCommand: AsyncParsableCommand, HostCommand {
                 isOrphaned.withLock { $0 = !stop.isRaised }
                 stop.raise()
             }
-            try await NetworkProcess(
-                directory: DataDirectory(dataDir), kubernetes: specification().kubernetes,
-                link: link
-            ).run(until: stop) { isOrphaned.withLock { $0 } }
+            try await NetworkProcess(directory: directory, kubernetes: kubernetes, link: link)
+                .run(until: stop) { isOrphaned.withLock { $0 } }
         }
     }
 }

@@ -11,7 +11,7 @@ struct NodeCommand: ParsableCommand {
 
     struct Remove: AsyncParsableCommand {
         static let configuration: CommandConfiguration = CommandConfiguration(
-            abstract: "Remove a server or an agent from the cluster.",
+            commandName: "remove", abstract: "Remove a server or an agent from the cluster.",
             discussion: """
                 Removes its store replica and its Node, revokes its node certificates, and frees \
                 its name and pod range. Drain it first, and run `martlet reset` on it afterwards. \

@@ -97,24 +97,34 @@ struct ServerCommand: AsyncParsableCommand, HostCommand {
     func run() async throws {
         if describeEtcdFlags { return print(EtcdFlagPage.text, terminator: "") }
         if runsHost { return try await runHost() }
-        let link = SupervisorLink()
-        try await reportingErrors(to: link) {
-            let stop = StopLatch()
-            StopSignals.whenRaised { stop.raise() }
-            link?.whenSupervisorEnds { stop.raise() }
+        try await Self.untilStopped { link, stop in
             if let stray = etcdFlags.first, replica != nil || external.store != nil {
                 let flag = replica == nil ? "--store-endpoints" : "--replica"
                 throw CommandError("\(stray) does not go with \(flag): the layout says it")
             }
             let host = try specification()
-            if let process = try externalProcess(host, link) {
-                return try await process.run(until: stop)
-            }
-            if let replica {
-                try await replicaProcess(replica, host, link).run(until: stop)
-            } else {
+            if replica == nil, external.store == nil {
                 try await memberProcess(host, link, until: stop)?.run(until: stop)
+            } else {
+                if replica == nil { try layOutAlone(host.directory) }
+                try await Self.serve(replica ?? 1, host, on: external.store, link, until: stop)
             }
+        }
+    }
+
+    static func run(replica: Int, of host: HostSpecification) async throws {
+        try await untilStopped { try await serve(replica, host, on: nil, $0, until: $1) }
+    }
+
+    private static func untilStopped(_ body: (SupervisorLink?, StopLatch) async throws -> Void)
+        async throws
+    {
+        let link = SupervisorLink()
+        try await reportingErrors(to: link) {
+            let stop = StopLatch()
+            StopSignals.whenRaised { stop.raise() }
+            link?.whenSupervisorEnds { stop.raise() }
+            try await body(link, stop)
         }
     }
 
@@ -159,21 +169,21 @@ struct ServerCommand: AsyncParsableCommand, HostCommand {
         try await runJoinedHost()
     }
 
-    /// A server without a replica, over a foreign etcd.
-    private func externalProcess(
-        _ host: HostSpecification, _ link: SupervisorLink?
-    ) throws -> ExternalServerProcess? {
+    /// Runs a server of a cluster that was laid out, with a replica or over a foreign etcd.
+    private static func serve(
+        _ number: Int, _ host: HostSpecification, on given: ExternalStore?,
+        _ link: SupervisorLink?, until stop: StopLatch
+    ) async throws {
         let directory = host.directory
-        if replica == nil {
-            guard external.store != nil else { return nil }
-            try layOutAlone(directory)
-        }
         let layout = try directory.readLayout()
-        guard let store = external.store ?? layout.externalStore else { return nil }
-        return ExternalServerProcess(
-            directory: directory, replica: try layout.replica(replica ?? 1), external: store,
+        guard let store = given ?? layout.externalStore else {
+            return try await replicaProcess(number, host, layout, link).run(until: stop)
+        }
+        try await ExternalServerProcess(
+            directory: directory, replica: try layout.replica(number), external: store,
             compactionSeconds: host.store.compactionSeconds, log: .process, link: link,
-            kubernetes: host.kubernetes)
+            kubernetes: host.kubernetes
+        ).run(until: stop)
     }
 
     /// The folder of one server over a foreign etcd, where there is none yet. Of one that is there
@@ -195,11 +205,10 @@ struct ServerCommand: AsyncParsableCommand, HostCommand {
     }
 
     /// A replica of a cluster that was laid out.
-    private func replicaProcess(
-        _ number: Int, _ host: HostSpecification, _ link: SupervisorLink?
+    private static func replicaProcess(
+        _ number: Int, _ host: HostSpecification, _ layout: ClusterLayout, _ link: SupervisorLink?
     ) throws(CommandError) -> ServerProcess {
         let directory = host.directory
-        let layout = try directory.readLayout()
         var options = ServerOptions()
         options.take(host)
         options.hashCheckMilliseconds = host.store.hashCheckMilliseconds

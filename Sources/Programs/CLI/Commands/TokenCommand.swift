@@ -26,7 +26,7 @@ struct TokenCommand: ParsableCommand {
 
     struct Create: AsyncParsableCommand {
         static let configuration: CommandConfiguration = CommandConfiguration(
-            abstract: "Print a new token. It cannot be shown again.")
+            commandName: "create", abstract: "Print a new token. It cannot be shown again.")
 
         @OptionGroup var directory: ServerDirectoryFlags
 
@@ -63,7 +63,7 @@ struct TokenCommand: ParsableCommand {
 
     struct List: AsyncParsableCommand {
         static let configuration: CommandConfiguration = CommandConfiguration(
-            abstract: "List the tokens, without their secrets.")
+            commandName: "list", abstract: "List the tokens, without their secrets.")
 
         @OptionGroup var directory: ServerDirectoryFlags
 
@@ -83,7 +83,7 @@ struct TokenCommand: ParsableCommand {
 
     struct Delete: AsyncParsableCommand {
         static let configuration: CommandConfiguration = CommandConfiguration(
-            abstract: "Delete a token. Hosts that joined with it stay.")
+            commandName: "delete", abstract: "Delete a token. Hosts that joined with it stay.")
 
         @OptionGroup var directory: ServerDirectoryFlags
 

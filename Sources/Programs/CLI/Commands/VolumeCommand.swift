@@ -14,7 +14,7 @@ struct VolumeCommand: ParsableCommand {
 
     struct Move: AsyncParsableCommand {
         static let configuration = CommandConfiguration(
-            abstract: "Move a claim's local volume to another node.",
+            commandName: "move", abstract: "Move a claim's local volume to another node.",
             discussion: """
                 Shows what will happen, and asks. It copies while the pods run, stops them, copies \
                 and verifies the rest, and lets them start on the new node. The other local claims \
@@ -53,6 +53,7 @@ struct VolumeCommand: ParsableCommand {
 
     struct List: AsyncParsableCommand {
         static let configuration = CommandConfiguration(
+            commandName: "list",
             abstract: "List each local volume with its node, size and last good backup.",
             discussion: """
                 SIZE is what the volume takes on its disk. A volume is Stranded if its node was \

@@ -36,6 +36,7 @@ struct AccessCommand: ParsableCommand {
 
     struct Grant: AsyncParsableCommand {
         static let configuration = CommandConfiguration(
+            commandName: "grant",
             abstract: "Print a kubeconfig with a role and an expiry. It cannot be shown again.",
             discussion: "It names the same server as your own context.")
 
@@ -108,7 +109,7 @@ struct AccessCommand: ParsableCommand {
 
     struct List: AsyncParsableCommand {
         static let configuration = CommandConfiguration(
-            abstract: "List the grants, without their tokens.")
+            commandName: "list", abstract: "List the grants, without their tokens.")
 
         @Option(name: [.customShort("o", allowingJoined: true), .long], help: "Output format.")
         var output: ChangeOutputOptions.Format = .text
@@ -138,6 +139,7 @@ struct AccessCommand: ParsableCommand {
 
     struct Revoke: AsyncParsableCommand {
         static let configuration = CommandConfiguration(
+            commandName: "revoke",
             abstract: "End all kubeconfigs of a name, and whatever is open with them.",
             discussion: "This cannot be undone.")
 

@@ -12,8 +12,10 @@ enum HugeCodePages {
 
     /// Asks the kernel to map the program's code with huge pages. They stay shared pages of its
     /// file. A kernel or file system that cannot do so refuses, and nothing changes.
-    static func request() {
-        DispatchQueue.global().async { request(pages(), attempt: 1) }
+    static func request(afterSeconds seconds: Int = 0) {
+        DispatchQueue.global().asyncAfter(deadline: .now() + .seconds(seconds)) {
+            request(pages(), attempt: 1)
+        }
     }
 
     /// A page is busy while it is written to the disk, or another process is mapping it.

@@ -76,8 +76,9 @@ package struct ServerProcess {
             log.info("\(replica.name) is ready to serve client requests")
             link?.send(.ready)
             options.whenReady()
-            HugeCodePages.request()
             let servesAPI: Bool = plane != nil
+            // The kernel copies the code, and stalls the agent that is starting from the same file.
+            HugeCodePages.request(afterSeconds: servesAPI && !layout.nodes.isEmpty ? 3 : 0)
             // The end of this scope cancels it.
             async let _: Void = servesAPI ? FreeMemory.keepReturning() : ()
             async let _: Void = servesAPI ? AbandonedMoves.end(in: store, directory, log: log) : ()

@@ -43,6 +43,13 @@ package struct ContainerdFiles: Sendable {
     /// The folders of the registries' settings and of the CNI configuration.
     package var hosts: String { run + "/hosts" }
     package var networks: String { run + "/cni" }
+    /// Holds the built-in images until they are imported.
+    package var imageBuild: String { run + "/build" }
+
+    /// The store of layers in a node's private containerd, which is laid out as an OCI image is.
+    static func contentFolder(ofNode directory: String) -> String {
+        directory + "/containerd/data/io.containerd.content.v1.content"
+    }
 
     /// What `prepare` chose. An agent of release 0.3 left no record, and had a simpler rule.
     package var snapshotter: String {

@@ -46,6 +46,9 @@ public struct ImageStore: Sendable {
         self.init(CRIClient(socketPath: files.socket, group: group), snapshotter: files.snapshotter)
     }
 
+    /// Whether the runtime is a node's own containerd.
+    var isPrivate: Bool { snapshotter != nil }
+
     public func close() { client.close() }
 
     public func list() async throws -> [RuntimeImage] {
@@ -144,10 +147,11 @@ public struct ImageStore: Sendable {
         throw RuntimeError("InvalidArchive", "the image \(name) \(problem)")
     }
 
-    /// With `packing`, that folder is the program's input, as a tar archive.
-    func ctr(_ arguments: [String], of subject: String = "images", packing folder: String? = nil)
-        async throws -> Bytes
-    {
+    /// The program's input is the file of `reading`, or the folder of `packing` as a tar archive.
+    func ctr(
+        _ arguments: [String], of subject: String = "images", packing folder: String? = nil,
+        reading file: String = "/dev/null"
+    ) async throws -> Bytes {
         let runtime: String = try await client.version().runtimeName
         guard runtime == "containerd", let program = HostProgram.find("ctr") else {
             throw RuntimeError(
@@ -155,9 +159,9 @@ public struct ImageStore: Sendable {
                 "this needs containerd and its ctr program; the runtime is \(runtime)"
             )
         }
-        let feed: String = folder == nil ? "exec" : "(cd \"$0\" && tar -chf - .) |"
+        let feed: String = folder == nil ? "exec <\"$0\"" : "(cd \"$0\" && tar -chf - .) |"
         let command: [String] = [
-            "-c", feed + " \"$@\"", folder ?? "sh", program, "--address", client.socketPath,
+            "-c", feed + " \"$@\"", folder ?? file, program, "--address", client.socketPath,
             "--timeout", "1h", "--namespace", "k8s.io", subject,
         ]
         let result: HostProgram.Result = try await HostProgram.run(

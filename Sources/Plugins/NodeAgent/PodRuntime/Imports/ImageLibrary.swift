@@ -80,6 +80,20 @@ package struct ImageLibrary: Sendable {
         }
     }
 
+    /// Gives a blob a second name in another OCI layout, and returns its own path and its size. Nil
+    /// if it is smaller than `bytesMin` or cannot be linked there. Blocking.
+    func link(_ digest: String, into layout: String, bytesMin: Int) throws
+        -> (path: String, bytes: Int)?
+    {
+        let name: String = try "/" + ImportedImage.path(ofBlob: digest)
+        var status = stat()
+        guard unsafe stat(path + name, &status) == 0, status.st_size >= bytesMin,
+            unsafe Glibc.link(path + name, layout + name) == 0 || errno == EEXIST
+        else { return nil }
+        try Files.sync(directory: Files.folder(of: layout + name))
+        return (path + name, status.st_size)
+    }
+
     /// Makes `folder` an OCI layout of the images, with links in place of blobs. Blocking.
     func layOut(_ images: [ImportedImage], in folder: String, without known: Set<String>) throws {
         Files.remove(folder)

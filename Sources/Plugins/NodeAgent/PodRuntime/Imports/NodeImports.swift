@@ -5,6 +5,9 @@ import Host
 
 /// Keeps one runtime in step with the library, which the caller holds.
 package struct NodeImports: Sendable {
+    /// A smaller blob is copied in less time than another run of `ctr` takes.
+    private static let sharedBytesMin: Int = 8 << 20
+
     private let library: ImageLibrary
     private let store: ImageStore
     /// Those of the nodes that share the runtime. The first has the record.
@@ -26,7 +29,10 @@ package struct NodeImports: Sendable {
                 given + images.filter { !given.contains($0) }, to: recordPath)
         }
         let listing: Bytes = try await store.ctr(["list", "--quiet"], of: "content")
-        let known = Set(listing.split(separator: 0x0a).map { String(decoding: $0, as: UTF8.self) })
+        var known = Set(listing.split(separator: 0x0a).map { String(decoding: $0, as: UTF8.self) })
+        for digest in Set(images.flatMap(\.blobs)).subtracting(known) {
+            if try await share(digest) { known.insert(digest) }
+        }
         do { try await send(images, without: known) } catch {
             // containerd may have collected one of them meanwhile.
             if known.isDisjoint(with: images.flatMap(\.blobs)) { throw error }
@@ -86,6 +92,21 @@ package struct NodeImports: Sendable {
         ImportPlan(
             wanted: try await library.images(),
             given: try await onThread { try ImportedImage.readList(recordPath) })
+    }
+
+    /// Gives a private containerd a large blob as a hard link, which saves a copy and two passes of
+    /// SHA-256. It reads the input only if it does not find the link. False if the blob must be sent.
+    private func share(_ digest: String) async throws -> Bool {
+        guard store.isPrivate else { return false }
+        let folder: String = ContainerdFiles.contentFolder(ofNode: directories[0])
+        let blob: (path: String, bytes: Int)? = try await onThread {
+            try library.link(digest, into: folder, bytesMin: Self.sharedBytesMin)
+        }
+        guard let blob else { return false }
+        _ = try await store.ctr(
+            ["ingest", "--expected-size", "\(blob.bytes)", "--expected-digest", digest, digest],
+            of: "content", reading: blob.path)
+        return true
     }
 
     private func send(_ images: [ImportedImage], without known: Set<String>) async throws {
