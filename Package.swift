@@ -13,7 +13,7 @@ let hot: [String] = words(
         + "RemoteStore Backup EtcdMessages EtcdAPI Simulator Catalogue BackupPlanner"
         + " BackupPlannerTests")
 
-/// No request, packet or pod start spends time in these, so no profile optimizes them.
+/// No request, packet or pod start spends time in these, so they are optimized for size.
 let cold: [String] = words(
     "CLI HostFiles Joining Restoring ManifestFolder Maintenance Supervisor Dashboard CRIClient "
         + "DriverClient CSI Devices SignIn Inspection EtcdMember ClusterSettings SettingsSync "
@@ -67,9 +67,9 @@ let wrappers: [LinkerSetting] = words(
 
 func releaseFlags(_ name: String) -> [String] {
     if isQuick, !hot.contains(name) { return ["-Onone", "-no-emit-module-separately-wmo"] }
-    let isCold: Bool = cold.contains(name) || name.hasSuffix("Tests") && !loadTests.contains(name)
+    let isLightTest: Bool = name.hasSuffix("Tests") && !loadTests.contains(name)
     return (hasMutants ? [] : ["-cross-module-optimization", "-enforce-exclusivity=unchecked"])
-        + (isCold ? ["-Onone"] : [])
+        + (isLightTest ? ["-Onone"] : cold.contains(name) ? ["-Osize"] : [])
 }
 
 func settings(_ name: String) -> [SwiftSetting] {
