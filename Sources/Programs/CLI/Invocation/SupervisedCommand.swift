@@ -2,7 +2,7 @@ import HostFiles
 import Specification
 
 /// A command line exactly as a supervisor writes it for a child. The child's settings are handed
-/// over, so it skips the parser, whose reflection over all flags would be a large part of its start.
+/// over, so it skips the parser, whose reflection over all flags would be much of its start.
 package struct SupervisedCommand: Equatable {
     package enum Role: Equatable {
         case server(replica: Int)

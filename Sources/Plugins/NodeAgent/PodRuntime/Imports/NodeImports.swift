@@ -95,7 +95,7 @@ package struct NodeImports: Sendable {
     }
 
     /// Gives a private containerd a large blob as a hard link, which saves a copy and two passes of
-    /// SHA-256. It reads the input only if it does not find the link. False if the blob must be sent.
+    /// SHA-256. It reads the input only if it does not find the link. False if it must be sent.
     private func share(_ digest: String) async throws -> Bool {
         guard store.isPrivate else { return false }
         let folder: String = ContainerdFiles.contentFolder(ofNode: directories[0])
