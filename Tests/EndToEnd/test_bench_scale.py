@@ -2,6 +2,7 @@
 
 import json
 import pathlib
+import re
 import subprocess
 import sys
 import tempfile
@@ -17,17 +18,29 @@ from scale_pods import replicas_for, template  # noqa: E402
 
 
 class ScaleBenchmarkTests(unittest.TestCase):
+    def setUp(self):
+        self.page = pathlib.Path(self.enterContext(tempfile.TemporaryDirectory())) / "page.md"
+        self.manual = (TOOLS.parent / "docs/performance/kubernetes.md").read_text()
+        self.page.write_text(self.manual)
+
+    def recorded(self, name):
+        """The block's text. The rest of the page must be as it was."""
+        block = re.compile(f"<!-- tools/bench scale: {name} -->.*?<!-- end -->", re.DOTALL)
+        self.assertEqual(block.split(self.page.read_text()), block.split(self.manual))
+        return block.search(self.page.read_text())[0]
+
     def bench(self, flags, code=0):
         done = subprocess.run(
             [sys.executable, TOOLS / "bench", "scale", "--martlet-only", "--nodes=10", "--rest=0.5",
-             *flags.split()], stdout=subprocess.PIPE, stderr=subprocess.STDOUT, text=True,
-            env=BENCH_ENVIRONMENT)
+             f"--record={self.page}", *flags.split()],
+            stdout=subprocess.PIPE, stderr=subprocess.STDOUT, text=True, env=BENCH_ENVIRONMENT)
         self.assertEqual(done.returncode, code, done.stdout)
         return done.stdout
 
     def test_rate_row(self):
         self.assertRegex(self.bench("--rows=anti-affinity --pods=25 --workloads=2"),
                          r"25 pods on 10 nodes, anti-affinity: Martlet [\d,]+ pods/s \(\d")
+        self.assertRegex(self.recorded("rates"), r"-\|\n\| `anti-affinity` \| 10 \| [\d,]+ \|\n<")
 
     def test_simulated_nodes_run_pods_through_the_gate(self):
         out = self.bench("--rows=services --nodes=200 --pods-per-node=3 --capacity-seconds=60")
@@ -35,6 +48,9 @@ class ScaleBenchmarkTests(unittest.TestCase):
                      "failed requests: 0 probes, 0 of nodes"):
             self.assertIn(text, out)
         self.assertRegex(out, r"mean size of the first 30 pods: [78]\.\d KB")
+        seconds = re.search(r"available after (\S+ s)", out)[1]
+        for text in ("| row | `services` |", f"| all pods are available | {seconds} |"):
+            self.assertIn(text, self.recorded("capacity"))
 
     def test_workloads_differ_and_repeat(self):
         templates = [template(f"app-{number}") for number in range(200)]
@@ -47,6 +63,7 @@ class ScaleBenchmarkTests(unittest.TestCase):
     def test_time_limit_reports_partial_progress(self):
         self.assertIn("stopped at the time limit",
                       self.bench("--rows=full --capacity-seconds=0.001", code=1))
+        self.assertIn("| all pods are available | only 0 in", self.recorded("capacity"))
 
     def test_unknown_row(self):
         self.assertIn("unknown row 'huge'", self.bench("--rows=plain,huge", code=2))

@@ -13,16 +13,17 @@ from ratio_plot import Ratio, plot
 from scale_capacity import NODE_LOAD, Load, measure_capacity
 from scale_pods import MOST_REPLICAS, replicas_for
 from scale_rate import measure_rate
-from scale_systems import missing_peer, start_martlet, start_upstream
+from scale_record import PAGE, Recorder
+from scale_systems import missing_peer, peer_versions, start_martlet, start_upstream
 
 RATE_ROWS = ["small", "plain", "spread", "anti-affinity"]
 CAPACITY_ROWS = {"tenth": 10, "full": 1, "services": 20}
 ROWS = [*RATE_ROWS, *CAPACITY_ROWS]
 
 
-def compare_rates(options: argparse.Namespace) -> bool:
+def compare_rates(options: argparse.Namespace, recorder: Recorder | None) -> bool:
     """Returns whether Martlet bound every pod in time."""
-    ours, ratios = {}, []
+    ours, ratios, table = {}, [], {}
     for row in (row for row in RATE_ROWS if row in options.rows):
         nodes = options.nodes // 10 if row == "small" else options.nodes
         rule = "plain" if row == "small" else row
@@ -31,14 +32,19 @@ def compare_rates(options: argparse.Namespace) -> bool:
         load = nodes, options.pods, replicas, rule, options.seconds
         ours[row] = measure_rate(start_martlet, *load)
         line = f"{math.ceil(options.pods / replicas):,} workloads, {subject}: Martlet {ours[row]}"
+        table[row] = {"nodes": f"{nodes:,}", "Martlet": ours[row].figure}
         if not options.martlet_only:
             theirs = measure_rate(start_upstream, *load)
             line += f", upstream {theirs}"
+            table[row]["upstream"] = theirs.figure
             # An unfinished run has also spent time on pods that it has not bound.
             if ours[row].bound == theirs.bound == options.pods:
                 ratios.append(Ratio(subject, ours[row].per_second / theirs.per_second, 10))
                 line += f", {ratios[-1].value:.1f}x (target 10x)"
+                table[row]["ratio"] = f"{ratios[-1].value:.1f}x"
         print(line, flush=True)
+        if recorder:
+            recorder.rates(table, "" if options.martlet_only else peer_versions())
     if "small" in ours and "plain" in ours and ours["small"].bound:
         print(f"Martlet's rate with ten times the nodes: "
               f"{ours['plain'].per_second / ours['small'].per_second:.2f}x (target 0.5x)",
@@ -48,7 +54,7 @@ def compare_rates(options: argparse.Namespace) -> bool:
     return all(rate.bound == rate.wanted for rate in ours.values())
 
 
-def compare_sizes(options: argparse.Namespace) -> bool:
+def compare_sizes(options: argparse.Namespace, recorder: Recorder | None) -> bool:
     """Returns whether every run completed without a restart or a lost leadership."""
     runs = {}
     for row, part in CAPACITY_ROWS.items():
@@ -61,6 +67,8 @@ def compare_sizes(options: argparse.Namespace) -> bool:
                 nodes, pods, replicas, options.in_flight,
                 options.pod_traffic or has_network, has_network, options.capacity_seconds,
                 options.rest))
+            if recorder:
+                recorder.capacities({name: run.figures for name, run in runs.items()})
     tenth, full = runs.get("tenth"), runs.get("full")
     if tenth and full and tenth.is_complete and full.is_complete:
         print(f"growth at ten times the size: time {full.seconds / tenth.seconds:.1f}x "
@@ -92,7 +100,12 @@ def main(arguments: list[str]) -> int:
     capacity.add_argument("--rest", type=float, default=20,
                           help="seconds to go on after the last pod (default: %(default)s)")
     parser.add_argument("--plot", type=Path, metavar="FILE", help="draw the ratios as SVG")
+    parser.add_argument("--record", type=Path, nargs="?", const=PAGE, metavar="PAGE",
+                        help="replace the tables that have these rows, and their chart, in "
+                             "docs/performance/kubernetes.md or another page")
     options = parser.parse_args(arguments)
+    if options.record and not options.record.is_file():
+        parser.error(f"--record: {options.record} is not a file")
     if unknown := set(options.rows) - set(ROWS):
         parser.error(f"unknown row {min(unknown)!r}; choose from {', '.join(ROWS)}")
     if not (10 <= options.nodes <= 32768 and 1 <= options.pods_per_node <= 110):
@@ -113,4 +126,7 @@ def main(arguments: list[str]) -> int:
         parser.error("--plot needs a row that runs both systems")
     if compares and (reason := missing_peer()):
         parser.error(reason)
-    return 0 if all([compare_rates(options), compare_sizes(options)]) else 1
+    if options.record and compares and not options.plot:
+        options.plot = options.record.with_name("scale.svg")
+    recorder = Recorder(options.record, arguments) if options.record else None
+    return 0 if all([compare_rates(options, recorder), compare_sizes(options, recorder)]) else 1

@@ -30,6 +30,7 @@ from scale_systems import (
 
 NODE_LOAD = Path(MARTLET).with_name("node-load")
 PODS_PER_NAMESPACE = 3000
+PODS_PER_REPORT = 10_000
 POLICIES = "/apis/networking.k8s.io/v1/namespaces/load-{}/networkpolicies"
 PROBES = {
     "get a node": ("GET", "/api/v1/nodes/node-0"),
@@ -56,6 +57,8 @@ class Capacity:
     is_complete: bool
     seconds: float
     peak_mib: float
+    # The lines of the manual's table.
+    figures: dict[str, str]
 
 
 class Nodes:
@@ -77,9 +80,14 @@ class Nodes:
             self.counts = Counter(json.loads(line))
 
     def reach(self, name: str, count: int, deadline: float) -> bool:
+        """Whether the count is reached in time. A long wait prints the counts now and then."""
+        printed = time.monotonic()
         while self.counts[name] < count and time.monotonic() < deadline:
             if self.process.poll() is not None:
                 raise SystemExit(f"node-load ended with status {self.process.returncode}")
+            if time.monotonic() > printed + 30:
+                printed = time.monotonic()
+                say(f"waiting for {count:,} {name}: {json.dumps(self.counts)}")
             time.sleep(0.01)
         return self.counts[name] >= count and time.monotonic() < deadline
 
@@ -180,11 +188,16 @@ def say(text: str) -> None:
     print("  " + text, flush=True)
 
 
-def fill(server: Server, nodes: Nodes, load: Load, deadline: float) -> int:
+def fill(plane: ControlPlane, server: Server, nodes: Nodes, load: Load, deadline: float) -> int:
     """Creates Deployments as earlier pods start. Returns how many pods they count as available."""
+    reported, used = 0, plane.cpu_seconds()
     for first in range(0, load.pods, load.replicas):
         if not nodes.reach("pods", first + load.replicas - load.in_flight, deadline):
             break
+        if (running := nodes.counts["pods"]) >= reported + PODS_PER_REPORT:
+            cost = 1000 * (plane.cpu_seconds() - used) / (running - reported)
+            say(f"pods {reported + 1:,} to {running:,}: {cost:.2f} ms of CPU each")
+            reported, used = running, plane.cpu_seconds()
         namespace, name = f"load-{first // PODS_PER_NAMESPACE}", f"app-{first}"
         if load.has_network:
             create(server, f"/api/v1/namespaces/{namespace}/services", {
@@ -192,6 +205,7 @@ def fill(server: Server, nodes: Nodes, load: Load, deadline: float) -> int:
                 "spec": {"selector": {"app": name}, "ports": [{"port": 80, "targetPort": 8080}]}})
         create(server, *deployment(namespace, name, min(load.replicas, load.pods - first)))
     nodes.reach("pods", load.pods, deadline)
+    server.connection.close()
     while True:
         listed = server.send("GET", "/apis/apps/v1/deployments").body["items"]
         available: int = sum(one["status"].get("availableReplicas", 0) for one in listed)
@@ -200,16 +214,22 @@ def fill(server: Server, nodes: Nodes, load: Load, deadline: float) -> int:
         time.sleep(0.25)
 
 
-def report(plane: ControlPlane, observer: Observer, load: Load) -> None:
+def report(plane: ControlPlane, observer: Observer, load: Load) -> dict[str, str]:
+    """Prints the figures of memory and latency, and returns them."""
     say(f"private memory at its peak: {summed(observer.peak, 'MiB')}; target 800 MiB")
     say(f"private memory {load.rest:g} s after the last pod: {summed(observer.memory, 'MiB')}")
     size = int(ask_store(plane, "/v3/maintenance/status", {})["dbSize"]) >> 20
-    say(f"store file: {size:,} MiB, of which {mapped_mib(plane):,.0f} MiB are mapped and resident")
+    resident = mapped_mib(plane)
+    say(f"store file: {size:,} MiB, of which {resident:,.0f} MiB are mapped and resident")
+    figures = {"peak private memory": f"{sum(observer.peak.values()):,.0f} MiB",
+               "store file; its resident part": f"{size:,}; {resident:,.0f} MiB"}
     for name, latencies in observer.latencies.items():
         if ordered := sorted(latencies):
             median, p99 = (ordered[math.ceil(share * len(ordered)) - 1] for share in (0.5, 0.99))
             say(f"{name}: p50 {median:.0f} ms, p99 {p99:.0f} ms (target 100), "
                 f"longest {ordered[-1]:.0f} ms of {len(ordered):,}")
+            figures[f"{name}, p50 and p99"] = f"{median:.0f} and {p99:.0f} ms"
+    return figures
 
 
 def measure_capacity(load: Load) -> Capacity:
@@ -228,6 +248,8 @@ def measure_capacity(load: Load) -> Capacity:
         create(server, "/api/v1/namespaces/load-0/configmaps", {"metadata": {"name": "probe"}})
         plane.settle()
         elected, pids = terms(plane), set(plane.pids())
+        # The server would close it if the nodes took five minutes to join.
+        server.connection.close()
         connections = {name: plane.connect(stack).connection for name in PROBES}
         observer = stack.enter_context(closing(Observer(plane)))
         began = time.monotonic()
@@ -238,9 +260,13 @@ def measure_capacity(load: Load) -> Capacity:
         joined = time.monotonic()
         say(f"{nodes.counts['nodes']:,} nodes joined in {joined - began:.1f} s; "
             f"private memory {summed(observer.memory, 'MiB')}; target 200 MiB")
+        figures = {"nodes; pods": f"{load.nodes:,}; {load.pods:,}",
+                   "all nodes have joined":
+                       f"{joined - began:.1f} s" if joined < deadline else "no",
+                   "private memory then": f"{sum(observer.memory.values()):,.0f} MiB"}
         for name, connection in connections.items():
             observer.probe(name, connection)
-        available = fill(server, nodes, load, deadline)
+        available = fill(plane, server, nodes, load, deadline)
         seconds = time.monotonic() - joined
         say(f"{nodes.counts['pods']:,} pods running and {available:,} available after "
             f"{seconds:.1f} s, {available / seconds:,.0f} pods/s"
@@ -249,9 +275,13 @@ def measure_capacity(load: Load) -> Capacity:
         say(f"CPU: {summed(used, 's')}; simulated nodes {cpu_seconds(nodes.process.pid):.0f} s")
         time.sleep(load.rest)
         observer.close()
-        say(f"at rest: {(plane.cpu_seconds() - sum(used.values())) / load.rest:.2f} cores; "
-            f"{nodes.counts['heartbeats']:,} heartbeats in all")
-        report(plane, observer, load)
+        cores = (plane.cpu_seconds() - sum(used.values())) / load.rest
+        say(f"at rest: {cores:.2f} cores; {nodes.counts['heartbeats']:,} heartbeats in all")
+        figures |= {
+            "all pods are available":
+                ("" if available == load.pods else f"only {available:,} in ") + f"{seconds:.1f} s",
+            "CPU time of the control plane": f"{sum(used.values()):,.0f} s",
+            "CPU use afterwards": f"{cores:.2f} cores", **report(plane, observer, load)}
         sample = plane.connect(stack).send("GET", "/api/v1/pods?limit=3000").body["items"]
         say(f"mean size of the first {len(sample):,} pods: {mean_size(sample)}")
         lost = sorted(name for name, _ in elected.items() - terms(plane).items())
@@ -261,5 +291,7 @@ def measure_capacity(load: Load) -> Capacity:
         failures = nodes.counts["failures"]
         say(f"failed requests: {observer.failures} probes, {failures} of nodes"
             + (f", the last: {nodes.counts['lastFailure']}" if failures else ""))
+        figures["lost leaderships; restarts; failed requests"] = (
+            f"{len(lost)}; {len(restarted)}; {observer.failures + failures:,}")
         return Capacity(available == load.pods and not lost and not restarted, seconds,
-                        sum(observer.peak.values()))
+                        sum(observer.peak.values()), figures)

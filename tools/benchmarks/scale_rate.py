@@ -27,6 +27,11 @@ class Rate:
     def per_second(self) -> float:
         return self.bound / self.seconds
 
+    @property
+    def figure(self) -> str:
+        return (f"{self.per_second:,.0f}" if self.bound == self.wanted
+                else f"only {self.bound:,} bound in {self.seconds:.0f} s")
+
     def __str__(self) -> str:
         partial = "" if self.bound == self.wanted else f"only {self.bound:,} bound, "
         return (f"{self.per_second:,.0f} pods/s ({partial}{self.seconds:.1f} s, "

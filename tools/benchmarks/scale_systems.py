@@ -17,11 +17,18 @@ sys.path.append(str(Path(__file__).resolve().parents[1] / "comparisons"))
 
 from cluster import MARTLET, wait_for  # noqa: E402
 from crd import create  # noqa: E402
-from kube_compare_servers import Server, missing_peer, peer, peer_kubeconfig, start_servers
+from kube_compare_servers import (
+    Server,
+    missing_peer,
+    peer,
+    peer_kubeconfig,
+    peer_versions,
+    start_servers,
+)
 from processes import family  # noqa: E402
 from scale_pods import template  # noqa: E402
 
-__all__ = ["Server", "missing_peer"]
+__all__ = ["Server", "missing_peer", "peer_versions"]
 
 API_PORT, STORE_PORT, METRICS_PORT = 17443, 17379, 17259
 HOST, ZONE = "kubernetes.io/hostname", "topology.kubernetes.io/zone"
