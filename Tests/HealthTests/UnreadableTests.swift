@@ -19,13 +19,18 @@ struct UnreadableTests {
                 .put(key: good.key, value: good.encodeStored(), lease: 0),
             ]))
         var names: [String] = []
-        let skipped = try await store.visit(.node, in: nil) { names.append($0.name) }
+        var survey = ObjectSurvey()
+        try await survey.visit(.node, in: nil, of: store) {
+            names.append($0.name)
+            return true
+        }
+        let skipped = survey.unreadable[.node, default: []]
         #expect(names == ["b"])
         #expect(skipped == [bad])
         var report = HealthReport()
         report.add(unreadable: [.pod: []])
         #expect(report.unreadable == nil)
-        report.add(unreadable: [.pod: [], .node: Set(skipped)])
+        report.add(unreadable: [.pod: [], .node: skipped])
         #expect(report.unreadable?.contains("leave out 1 Node that cannot be decoded") == true)
     }
 }

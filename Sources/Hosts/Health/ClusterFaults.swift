@@ -5,7 +5,6 @@ package import HostFiles
 import Kinds
 import NetworkFaults
 package import Objects
-package import Store
 package import Views
 import VolumeCopies
 
@@ -15,8 +14,9 @@ package struct ClusterFaults: Sendable {
         case nodes, probes, enforcement, clocks, sandboxes, volumes, webhooks
     }
 
-    /// Visits the objects of a kind in a namespace, or with nil in the cluster.
-    package typealias Lister = (ResourceKind, String?, (Object) -> Void) async throws -> Void
+    /// Visits the objects of a kind in a namespace, or with nil in the cluster. The visitor
+    /// returns false for one that it will have no use for in this list until the object changes.
+    package typealias Lister = (ResourceKind, String?, (Object) -> Bool) async throws -> Void
 
     package let nodes: [CoreV1.Node]
     private var found: [Area: [Finding]] = [:]
@@ -35,7 +35,10 @@ package struct ClusterFaults: Sendable {
         var view = DiagnosisView(now: now)
         func load(_ kind: ResourceKind, in namespace: String? = nil) async throws -> [Object] {
             var all: [Object] = []
-            try await list(kind, namespace) { all.append($0) }
+            try await list(kind, namespace) {
+                all.append($0)
+                return true
+            }
             view.load(kind, in: namespace, all)
             return all
         }
@@ -46,11 +49,15 @@ package struct ClusterFaults: Sendable {
         try await list(.pod, nil) { pod in
             let status = CoreV1.Pod(pod).status
             let isReady = status.conditions.contains { $0.type == "Ready" && $0.status == "True" }
-            if !isReady, !["Succeeded", "Failed"].contains(status.phase) { view.insert(pod) }
+            guard !isReady, !["Succeeded", "Failed"].contains(status.phase) else { return false }
+            view.insert(pod)
+            return true
         }
         for namespace in Set(view.all(.pod).map(\.namespace)) {
             try await list(.event, namespace) {
-                if DiagnosisView.reads(event: $0) { view.insert($0) }
+                guard DiagnosisView.reads(event: $0) else { return false }
+                view.insert($0)
+                return true
             }
         }
         var hooks = try await load(.mutatingWebhookConfiguration)
@@ -115,29 +122,6 @@ package struct ClusterFaults: Sendable {
         case .persistentVolumeClaim: .volumes
         case .mutatingWebhookConfiguration, .validatingWebhookConfiguration: .webhooks
         default: .sandboxes
-        }
-    }
-}
-
-extension Store {
-    /// A `ClusterFaults.Lister` that holds one page at a time. Returns the keys of the values
-    /// that are no objects, which the caller has to report.
-    package func visit(_ kind: ResourceKind, in namespace: String?, _ body: (Object) -> Void)
-        async throws -> [Bytes]
-    {
-        var unreadable: [Bytes] = []
-        var range = kind.prefix(namespace: namespace)
-        while true {
-            let page = try await self.range(RangeRequest(range, limit: 500))
-            for stored in page.keyValues {
-                if let object = try? Object.decode(stored, as: kind) {
-                    body(object)
-                } else {
-                    unreadable.append(stored.key)
-                }
-            }
-            guard page.more, let last = page.keyValues.last else { return unreadable }
-            range.start = last.key + [0]
         }
     }
 }

@@ -30,6 +30,8 @@ package final class HealthExaminer: Sendable {
         /// Nil while the examination runs.
         var expiry: MonotonicTime?
         var last: HealthReport?
+        /// The next examination starts with this one, which has visited nothing.
+        var survey: ObjectSurvey = ObjectSurvey()
         var ring: (peers: [ProbePeer], expiry: MonotonicTime)?
     }
 
@@ -117,7 +119,7 @@ package final class HealthExaminer: Sendable {
 
     private func examine() async -> (report: HealthReport, objects: UInt64) {
         var report = HealthReport()
-        var objects: UInt64 = 0
+        var objects: ObjectSurvey = state.withLock { $0.survey }
         do {
             if let admin {
                 let survey = await withCheckedContinuation { continuation in
@@ -128,20 +130,16 @@ package final class HealthExaminer: Sendable {
             }
             guard report.failure == nil, let directory else { return (report, 0) }
             report.alarms = try await store.status().alarms
-            var unreadable: [ResourceKind: Set<Bytes>] = [:]
             let faults = try await ClusterFaults(on: directory, now: .now()) { kind, space, body in
-                let keys = try await store.visit(kind, in: space) {
-                    objects += 1
-                    body($0)
-                }
-                unreadable[kind, default: []].formUnion(keys)
+                try await objects.visit(kind, in: space, of: store, body)
             }
             report.add(faults)
-            report.add(unreadable: unreadable)
+            report.add(unreadable: objects.unreadable)
+            state.withLock { [objects] in $0.survey = ObjectSurvey(after: objects) }
         } catch {
             report.failure = (error as? StoreError)?.message ?? "\(error)"
         }
-        return (report, objects)
+        return (report, UInt64(objects.count))
     }
 }
 

@@ -25,7 +25,9 @@ extension ClusterHealth {
             repeat {
                 guard let page = try await client.call("GET", "\(path)?limit=500&continue=\(next)")
                 else { throw CommandError("the API does not serve \(path)") }
-                for item in page["items"]?.elements ?? [] { visit(Object(kind: kind, json: item)) }
+                for item in page["items"]?.elements ?? [] {
+                    _ = visit(Object(kind: kind, json: item))
+                }
                 let token = page.path("metadata", "continue")?.stringValue ?? ""
                 next = token.utf8.map { "%" + Bytes([$0]).hex }.joined()
             } while !next.isEmpty
