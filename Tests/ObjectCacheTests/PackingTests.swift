@@ -76,6 +76,25 @@ import Testing
         #expect(deltas > 50)
     }
 
+    @Test(arguments: 0..<10) func skippingManagedFieldsChangesNothingElse(seed: Int) throws {
+        var random = SeededRandom(seed: UInt64(seed))
+        var packer = ObjectPacker(threshold: 0)
+        let shape = JSON.array((0..<3).map { _ in tree(&random, depth: 2) })
+        var deltas = 0
+        for number in 0..<150 {
+            var plain = pod(number, status: varied(shape, &random))
+            if random.below(8) > 0 { plain.metadata["managedFields"] = varied(shape, &random) }
+            plain.metadata["generation"] = .integer(Int64(number))
+            let value = plain.encodeStored()
+            let cached = pack(plain.key, value, &packer)
+            plain.metadata["managedFields"] = nil
+            #expect(cached.unmanagedObject == plain)
+            #expect(try StoredValue(value).decodeUnmanaged() == plain.json)
+            if cached.heldBytes < cached.valueBytes { deltas += 1 }
+        }
+        #expect(deltas > 30)
+    }
+
     @Test func valuesThatBeginAlikeShareTheirBeginning() {
         var random = SeededRandom(seed: 1)
         var packer = ObjectPacker(threshold: 0)

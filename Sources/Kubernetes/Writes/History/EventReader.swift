@@ -9,6 +9,8 @@ final class EventReader {
     private let isLocal: Bool
     private var events: ArraySlice<Event> = []
     private var reached: Int64
+    /// Without this, a batch is a single commit.
+    var readsAhead: Bool = true
 
     init(_ past: Past, _ keys: KeyRange, after revision: Int64, wantsPrevious: Bool) {
         stream = past.store.watch(
@@ -25,7 +27,9 @@ final class EventReader {
             if Task.isCancelled { throw APIError(StoreError.cancelled) }
             if isLocal { stream.requestProgress() }
             let batch: WatchBatch
-            do { batch = try await stream.next(bytesMax: 64 << 10) } catch { throw APIError(error) }
+            do { batch = try await stream.next(bytesMax: readsAhead ? 64 << 10 : 1) } catch {
+                throw APIError(error)
+            }
             (events, reached) = (batch.events[...], max(reached, batch.revision))
         }
         guard let event: Event = events.first, event.keyValue.modRevision <= last else {

@@ -2,6 +2,7 @@ import Basics
 import Journal
 import Kinds
 import Objects
+import Pipeline
 import Rewinding
 import Store
 
@@ -11,7 +12,7 @@ struct WriteScan {
     private static let bytesMax: Int = 256 << 20
     private static let writesMax: Int = 50_000
     /// A longer run of other commits is skipped with a new watch.
-    private static let gapMax: Int64 = 64
+    private static let gapMax: Int64 = 8
 
     private struct Commit {
         let start: Int64
@@ -58,15 +59,31 @@ struct WriteScan {
         return true
     }
 
-    private mutating func commits(after low: Int64) async throws(APIError) -> [Commit] {
+    /// The journal's values up to `position`, oldest first. Heartbeats, which are most of a large
+    /// cluster's history, have none.
+    private func journal(after low: Int64) async throws(APIError) -> [KeyValue] {
+        do throws(StoreError) {
+            if past.isLocal,
+                let few: [KeyValue] = try await past.store.rareVersions(
+                    of: JournalEntry.key, after: low, through: position)
+            {
+                return few
+            }
+        } catch {
+            guard error.code == .compacted else { throw APIError(error) }
+        }
         let last: Int64 = try await past.value(JournalEntry.key, at: position)?.modRevision ?? 0
         var values: [KeyValue] = []
         let reader = EventReader(past, .key(JournalEntry.key), after: low, wantsPrevious: false)
         while let event: Event = try await reader.next(through: last) {
             values.append(event.keyValue)
         }
+        return values
+    }
+
+    private mutating func commits(after low: Int64) async throws(APIError) -> [Commit] {
         var found: [Commit] = []
-        for stored in values.reversed() {
+        for stored in try await journal(after: low).reversed() {
             let entry = repeats == nil ? JournalEntry(stored.value) : repeats?.entry(stored.value)
             // What programs repeat all day must not keep a search from reaching the actions.
             guard let entry, entry.client?.nature != .upkeep else { continue }
@@ -94,8 +111,9 @@ struct WriteScan {
                 open ?? EventReader(past, .all, after: commit.start - 1, wantsPrevious: true)
             open = reader
             // A commit is shorter than its entry says if it deleted absent keys.
-            reached = min(
-                commit.end, index + 1 < commits.count ? commits[index + 1].start - 1 : .max)
+            let following: Int64 = index + 1 < commits.count ? commits[index + 1].start : .max
+            reached = min(commit.end, following - 1)
+            reader.readsAhead = !past.isLocal || following - reached <= Self.gapMax
             while let event: Event = try await reader.next(through: reached) {
                 guard event.keyValue.modRevision >= commit.start else { continue }
                 bytes += event.keyValue.value.count + (event.previous?.value.count ?? 0)

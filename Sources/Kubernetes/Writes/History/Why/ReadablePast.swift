@@ -3,6 +3,7 @@ import Diagnosis
 import Documents
 import Glibc
 import Kinds
+import ObjectCache
 import Objects
 import Rewinding
 import Store
@@ -59,10 +60,14 @@ struct ReadablePast: RecordedPast {
 
     /// A stored object without the bulk that no rule reads; nil for an Event that none reads.
     static func examined(_ value: KeyValue, _ kind: ResourceKind) throws(APIError) -> Object? {
-        guard kind != .event || mayMatter(event: value.value),
-            var object = try Past.decode(value, kind)
-        else { return nil }
-        object.metadata["managedFields"] = nil
+        guard kind != .event || mayMatter(event: value.value) else { return nil }
+        guard let json: JSON = try? StoredValue(value.value).decodeUnmanaged() else {
+            // This names the damage.
+            return try Past.decode(value, kind)
+        }
+        var object = Object(
+            kind: Object(kind: kind, json: json).latestKind, json: json, revision: value.modRevision
+        )
         guard kind == .secret || kind == .configMap else { return object }
         object.metadata["annotations"] = nil
         for part in ["data", "binaryData"] {

@@ -73,7 +73,7 @@ struct ViewLoader {
         let share = max(podsPerThreadMin, pods.count / threadsMax + 1)
         return stride(from: 0, to: pods.count, by: share).map { start in
             let part = pods[start...].prefix(share)
-            return Task { try await onThread { part.compactMap { $0.transientObject } } }
+            return Task { try await onThread { part.compactMap { $0.unmanagedObject } } }
         }
     }
 
