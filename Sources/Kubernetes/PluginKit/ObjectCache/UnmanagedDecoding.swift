@@ -2,7 +2,7 @@ import Basics
 package import Documents
 package import Objects
 
-// Managed fields are about half of the work of decoding, and a reader that writes nothing back
+// Managed fields are a large part of most objects, and a reader that writes nothing back
 // rarely needs them.
 
 extension StoredValue {
