@@ -217,6 +217,36 @@ class IngressTests(unittest.TestCase):
         self.assertEqual([one["path"] for one in seen], [f"/{number}" for number in range(50)])
         self.assertEqual(len({one["from"] for one in seen}), 1)
 
+    def test_small_and_large_responses_stay_in_order_when_the_socket_is_full(self):
+        """Small ones bypass the channel's queue, except with TLS. Both ways give the same bytes."""
+        draw = random.Random(1)
+        bodies = [draw.randbytes(draw.randint(16, draw.choice([3800] * 7 + [20_000])))
+                  for _ in range(400)]
+        requests = b"".join(b"POST / HTTP/1.1\r\nHost: web.test\r\nContent-Length: %d\r\n\r\n%s"
+                            % (len(body), body) for body in bodies)
+        for port in self.cluster.http_port, self.cluster.tls_port:
+            connection = self.enterContext(socket.socket())
+            # Small segments keep the proxy's send buffer small too.
+            connection.setsockopt(socket.IPPROTO_TCP, socket.TCP_MAXSEG, 536)
+            connection.setsockopt(socket.SOL_SOCKET, socket.SO_RCVBUF, 4096)
+            connection.setsockopt(socket.SOL_SOCKET, socket.SO_SNDBUF, 16384)
+            connection.connect(("127.0.0.1", port))
+            if port == self.cluster.tls_port:
+                connection = self.enterContext(
+                    ssl._create_unverified_context().wrap_socket(connection))
+            reader = self.enterContext(connection.makefile("rb"))
+            sent = 0
+            for body in bodies:
+                # It reads only when the proxy takes no more requests.
+                connection.settimeout(0.005)
+                with contextlib.suppress(TimeoutError):
+                    while sent < len(requests):
+                        sent += connection.send(requests[sent:sent + 8192])
+                connection.settimeout(30)
+                while sent < requests.index(body) + len(body):
+                    sent += connection.send(requests[sent:sent + 8192])
+                self.assertEqual(reader.read(int(self.head(reader)[1]["Content-Length"])), body)
+
     def test_both_bodies_stream_with_back_pressure(self):
         connection, reader, handler = self.manual(
             f"Content-Length: {2 * FLOOD_BYTES}\r\nExpect: 100-continue\r\n")

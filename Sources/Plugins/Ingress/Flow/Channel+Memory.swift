@@ -16,7 +16,7 @@ extension Channel {
         if let tlsContext { tlsContext.close(promise: nil) } else { close(promise: nil) }
     }
 
-    private var tlsContext: ChannelHandlerContext? {
+    var tlsContext: ChannelHandlerContext? {
         try? pipeline.syncOperations.context(handlerType: NIOSSLHandler.self)
     }
 }

@@ -25,6 +25,10 @@ class HTTP1Connection: ChannelDuplexHandler, RemovableChannelHandler, Supervised
     /// The size of the socket's buffer, which it keeps between reads.
     private var readBufferBytes: Int = 0
     private var needsFlush = false
+    private var isFlushQueued: Bool = false
+    private lazy var socket: PlainSocket? = context.flatMap { PlainSocket($0.channel) }
+    /// False only if the channel has no unsent bytes.
+    private var mayHaveBacklog: Bool = false
     private var isReadHeld = false
     private var blockedSeconds = 0
 
@@ -144,10 +148,32 @@ class HTTP1Connection: ChannelDuplexHandler, RemovableChannelHandler, Supervised
         if bytes.writerIndex > Self.joinedBytesMax { output = ByteBuffer() }
     }
 
+    /// A small message waits until the event loop has read its other ready sockets.
+    /// A peer that gets many is then woken once, and does not interrupt the proxy for each.
     final func flush() {
+        guard !needsFlush, output.readableBytes <= Self.joinedBytesMax else { return flushNow() }
+        guard !isFlushQueued, output.readableBytes > 0 else { return }
+        isFlushQueued = true
+        worker.flushAfterReads(self)
+    }
+
+    /// Sends what `flush` has left waiting.
+    final func flushQueued() {
+        guard isFlushQueued else { return }
+        if !needsFlush, !isClosing, let socket {
+            if mayHaveBacklog { mayHaveBacklog = context?.channel.unsentBytes != 0 }
+            if !mayHaveBacklog { socket.send(&output) }
+            if output.readableBytes == 0 { output.clear() }
+        }
+        flushNow()
+    }
+
+    final func flushNow() {
+        isFlushQueued = false
         writeOutput()
         guard needsFlush else { return }
         needsFlush = false
+        mayHaveBacklog = true
         context?.flush()
         // Keeps the memory if the socket took everything.
         if output.readableBytes == 0 { output.clear() }
@@ -170,6 +196,7 @@ class HTTP1Connection: ChannelDuplexHandler, RemovableChannelHandler, Supervised
     }
 
     final func close() {
+        if isFlushQueued { flushNow() }
         let context = context
         detach(isClean: false)
         context?.close(promise: nil)
@@ -178,6 +205,7 @@ class HTTP1Connection: ChannelDuplexHandler, RemovableChannelHandler, Supervised
     private func detach(isClean: Bool) {
         guard context != nil else { return }
         context = nil
+        socket = nil
         isClosing = true
         closed(isClean: isClean)
         worker.remove(self)

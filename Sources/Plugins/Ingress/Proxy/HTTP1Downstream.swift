@@ -116,7 +116,7 @@ final class HTTP1Downstream: HTTP1Connection, Downstream {
         guard owesContinue, !exchange.isOver else { return }
         owesContinue = false
         output.writeStaticString("HTTP/1.1 100 Continue\r\n\r\n")
-        flush()
+        flushNow()
     }
 
     private func reject(_ refusal: Refusal) {
@@ -152,7 +152,8 @@ final class HTTP1Downstream: HTTP1Connection, Downstream {
         endBody(trailers: trailers)
         guard keepsAlive, !worker.isDraining else { return abort() }
         if state == .waiting { state = .head }
-        flush()
+        // The proxy's own answer must leave before the end of the client's stream is read.
+        if isProcessing { flushNow() } else { flush() }
         processInput()
     }
 

@@ -81,7 +81,7 @@ final class Tunnel: HTTP1Connection {
 
     /// Passes on that the other side sends no more. The connections end when both have said so.
     private func endOutput() {
-        flush()
+        flushNow()
         context?.writeAndFlush(NIOAny(ByteBuffer())).assumeIsolated().whenComplete { _ in
             self.hasOutputEnded = true
             guard let other = self.peer, other.hasOutputEnded else {
@@ -175,7 +175,7 @@ final class Tunnel: HTTP1Connection {
         guard let peer, case .data(let bytes)? = try? reader.nextBodyPart() else { return }
         (idleSeconds, peer.idleSeconds) = (0, 0)
         peer.sendBody(bytes)
-        peer.flush()
+        peer.flushNow()
     }
 
     override func becameWritable() { peer?.resumeReading() }

@@ -68,6 +68,7 @@ final class Worker: @unchecked Sendable {
     /// The seconds that are left for the streams of removed endpoints.
     private var retiring: [Endpoint: Int] = [:]
     private var members: [ObjectIdentifier: any Supervised] = [:]
+    private var unflushed: [HTTP1Connection] = []
     private var drained: EventLoopPromise<Void>?
     private(set) var isDraining = false
 
@@ -149,6 +150,16 @@ final class Worker: @unchecked Sendable {
         let pool = EndpointPool(endpoint, worker: self)
         pools[endpoint] = pool
         return pool
+    }
+
+    /// The event loop runs its tasks after the sockets of one wait, and before it waits again.
+    func flushAfterReads(_ connection: HTTP1Connection) {
+        assertOwner(loop.inEventLoop)
+        unflushed.append(connection)
+        guard unflushed.count == 1 else { return }
+        loop.execute {
+            for connection in exchange(&self.unflushed, with: []) { connection.flushQueued() }
+        }
     }
 
     /// For the `Date` header.
