@@ -141,6 +141,74 @@ import Testing
         #expect(try alive.finish().header.index == 200)
     }
 
+    @Test func `A transfer that has lost its file leaves the next one's alone`() throws {
+        let dead = try intake()
+        try send(dead, upTo: content.count)
+        dead.buildAhead(options: Keyspace.Options())
+        let alive = try intake()
+        try send(alive, upTo: 30_000)
+        alive.buildAhead(options: Keyspace.Options())
+        #expect(throws: ReplicaFailure.self) { try dead.finish() }
+        #expect(try directory.snapshotIndexes().isEmpty)
+        try alive.append(Bytes(content[30_000...]))
+        #expect(try savedAgain(alive.finish().path) == content)
+    }
+
+    /// Seed 0 never builds ahead.
+    @Test(arguments: UInt64(0)..<8)
+    func `Building while it arrives gives the sender's keyspace`(seed: UInt64) throws {
+        var random = SeededRandom(seed: seed)
+        var sent = 1000
+        var current = try intake()
+        try send(current, upTo: sent)
+        while sent < content.count {
+            if random.chance(1, in: 6) {
+                current.interrupt()
+                #expect(unfinished.isEmpty)
+                current = try intake()
+                try send(current, upTo: sent)
+            }
+            if seed > 0, random.chance(1, in: 2) { current.buildAhead(options: Keyspace.Options()) }
+            let end = min(content.count, sent + random.below(20_000))
+            try current.append(Bytes(content[sent..<end]))
+            sent = end
+        }
+        #expect(try savedAgain(current.finish().path) == content)
+        #expect(unfinished.isEmpty)
+    }
+
+    @Test(arguments: [false, true], UInt64(0)..<9)
+    func `A changed, short or long file leaves nothing`(buildsAhead: Bool, seed: UInt64) throws {
+        var random = SeededRandom(seed: seed)
+        var damaged = content
+        switch seed % 3 {
+        case 0: damaged[random.below(damaged.count)] ^= 4
+        case 1: damaged.removeLast(1 + random.below(60))
+        default: damaged.append(UInt8(random.below(3)))
+        }
+        let intake = try intake()
+        try intake.begin(point)
+        if buildsAhead { intake.buildAhead(options: Keyspace.Options()) }
+        try intake.append(damaged)
+        #expect(throws: ReplicaFailure.self) { try intake.finish() }
+        #expect(unfinished.isEmpty)
+        #expect(TemporaryDirectory.entries(directory.snapshots).isEmpty)
+    }
+
+    /// Installs a received file, and returns a snapshot of the result.
+    private func savedAgain(_ path: String) throws -> Bytes {
+        let keyspace = try directory.replaceKeyspace(
+            bySnapshot: path, ReplicaIdentity(clusterID: 5, memberID: 1, isJoining: false),
+            options: Keyspace.Options())
+        defer { keyspace.stop() }
+        try SnapshotFile.save(keyspace.snapshot(clusterID: 5), to: scratch.path + "/again")
+        return try scratch.read("again")
+    }
+
+    private var unfinished: [String] {
+        TemporaryDirectory.entries(directory.path).filter { $0.hasSuffix(".new") }
+    }
+
     private var name: String {
         String(directory.incoming(from: Self.peer).split(separator: "/").last ?? "")
     }

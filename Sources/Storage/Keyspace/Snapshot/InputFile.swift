@@ -64,6 +64,12 @@ final class InputFile {
     /// where the file ends.
     func bytes(at start: UInt64, count: Int) throws(KeyspaceError) -> Bytes {
         let wanted = Int(min(UInt64(count), size - min(start, size)))
+        return try Self.bytes(of: descriptor, path, at: start, exactly: wanted)
+    }
+
+    static func bytes(
+        of descriptor: Int32, _ path: String, at start: UInt64, exactly wanted: Int
+    ) throws(KeyspaceError) -> Bytes {
         var done = 0
         var part = 0
         let bytes = unsafe Bytes(unsafeUninitializedCapacity: wanted) { room, filled in

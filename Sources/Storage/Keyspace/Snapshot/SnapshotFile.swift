@@ -92,7 +92,16 @@ public enum SnapshotFile {
         membership: Bytes? = nil, options: Keyspace.Options = Keyspace.Options(),
         isSynced: Bool = true, room: DiskClaim? = nil
     ) throws(KeyspaceError) -> SnapshotHeader {
-        let reader = try SnapshotReader(path)
+        try restore(
+            reading: SnapshotReader(path), into: directory, replacing: replacing,
+            membership: membership, options: options, isSynced: isSynced, room: room)
+    }
+
+    static func restore(
+        reading reader: SnapshotReader, into directory: String, replacing: Bool = false,
+        membership: Bytes? = nil, options: Keyspace.Options, isSynced: Bool = true,
+        room: DiskClaim?
+    ) throws(KeyspaceError) -> SnapshotHeader {
         if !replacing, Files.exists(directory) { try Files.makeEmptyDirectory(directory) }
         let temporary = directory + ".new"
         try Files.removeKeyspace(temporary)

@@ -1,5 +1,6 @@
 import Basics
 import Disks
+import Glibc
 import Host
 import LMDB
 
@@ -20,6 +21,11 @@ struct SnapshotLoader {
             try Keyspace.openEnvironment(directory, &options)
         }
         let tables = try create(environment)
+        let path: String = directory + "/" + Keyspace.fileName
+        let file: Int32 = unsafe Glibc.open(path, O_RDONLY | O_CLOEXEC)
+        guard file >= 0 else { throw Files.failure("open", path) }
+        defer { close(file) }
+        var writeBehind = WriteBehind()
         var loader = SnapshotLoader()
         reader.onProgress = options.onRestore
         let chunks = SnapshotReadAhead(reader)
@@ -47,6 +53,9 @@ struct SnapshotLoader {
                 } while batch.hasMore
                 stored = applier.stored
             }
+            guard isSynced else { continue }
+            let usage = try lmdb { () throws(LMDBError) in try environment.usage(of: []) }
+            writeBehind.advance(file, to: usage.fileBytes)
         }
         // A repair does not know the hash.
         if stored.contentHash == 0 { stored.contentHash = loader.contentHash }

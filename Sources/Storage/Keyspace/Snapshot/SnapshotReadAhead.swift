@@ -25,7 +25,8 @@ final class SnapshotReadAhead: Sendable {
     /// `reader` belongs to this object from now on, until `close`.
     init(_ reader: SnapshotReader) {
         self.reader = reader
-        guard reader.chunks.fileBytes >= Self.fileBytesMin else {
+        // A file that is still growing has no length.
+        guard reader.chunks.fileBytes == 0 || reader.chunks.fileBytes >= Self.fileBytesMin else {
             thread = nil
             return
         }

@@ -281,6 +281,7 @@ final class PeerAcceptor: ChannelInboundHandler {
     }
 
     private func refuse(_ reason: String, _ context: ChannelHandlerContext) {
+        if case .snapshot(let receiver) = state { receiver.interrupted() }
         state = .ended
         write(.refusal, Array(reason.utf8), context)
         context.close(promise: nil)

@@ -13,6 +13,9 @@ final class SnapshotReceiver: @unchecked Sendable {
         var term: UInt64
     }
 
+    /// A smaller snapshot is not worth further threads.
+    private static let buildAheadBytes: UInt64 = 1 << 20
+
     let from: UInt64
     private let name: String
     private var intake: SnapshotIntake?
@@ -25,6 +28,8 @@ final class SnapshotReceiver: @unchecked Sendable {
     private var receivedBytes: UInt64 = 0 {
         didSet { work.report("receiving a snapshot: \(receivedBytes >> 20) MiB so far") }
     }
+
+    private var options: Keyspace.Options { work.reporting("installing a snapshot") }
 
     init(
         from: UInt64, _ name: String, _ notice: @escaping @Sendable (String) -> Void,
@@ -75,6 +80,7 @@ final class SnapshotReceiver: @unchecked Sendable {
             case .snapshotChunk:
                 try intake.append(frame.body)
                 receivedBytes += UInt64(frame.body.count)
+                if receivedBytes >= Self.buildAheadBytes { intake.buildAhead(options: options) }
             case .snapshotEnd:
                 var reader = ByteReader(frame.body)
                 return End(term: try reader.readLittleEndian("term"))
@@ -83,6 +89,7 @@ final class SnapshotReceiver: @unchecked Sendable {
             return nil
         } catch {
             hasFailed = true
+            intake.interrupt()
             if intake.isOutOfRoom { notice("the snapshot of \(name) is refused: \(error)") }
             throw PeerProtocolError("\(error)")
         }
@@ -104,7 +111,7 @@ final class SnapshotReceiver: @unchecked Sendable {
         do throws(ReplicaFailure) {
             guard let intake else { throw ReplicaFailure(nil, "the snapshot has no file") }
             work.report("verifying a snapshot of \(receivedBytes >> 20) MiB")
-            return .success(try intake.finish(options: work.reporting("installing a snapshot")))
+            return .success(try intake.finish(options: options))
         } catch {
             notice("the snapshot of \(name) is refused: \(error)")
             return .failure(error)

@@ -1,9 +1,6 @@
 import Basics
-public import Disks
+import Disks
 public import Keyspace
-
-/// Two members that take each other for the leader may send a snapshot of the same entry.
-private let inPreparation = Locked<Set<String>>([])
 
 /// The keyspace of a directory, changed as a whole.
 extension ReplicaDirectory {
@@ -20,24 +17,6 @@ extension ReplicaDirectory {
         let stream = try keyspace.snapshot(clusterID: clusterID)
         return try SnapshotFile.save(
             stream, to: snapshot(index: stream.header.index), room: room, written: written)
-    }
-
-    /// Makes a keyspace of a snapshot file beside the one in use: takes its time, on a thread of
-    /// its own, and disturbs nobody. One that is there already is whole, and of the same state.
-    public func prepareKeyspace(
-        bySnapshot file: String, index: UInt64, options: Keyspace.Options, room: DiskClaim? = nil
-    ) throws(ReplicaFailure) {
-        let prepared = keyspacePrepared(index: index)
-        if FileSystem.exists(prepared) { return }
-        guard inPreparation.withLock({ $0.insert(prepared).inserted }) else {
-            throw ReplicaFailure(nil, "\(prepared) is in the making already")
-        }
-        defer { inPreparation.withLock { _ = $0.remove(prepared) } }
-        do {
-            try SnapshotFile.restore(file, into: prepared, options: options, room: room)
-        } catch {
-            throw ReplicaFailure(wrapping: error)
-        }
     }
 
     /// Puts the keyspace of a snapshot file in the place of what is there; it is prepared, or made

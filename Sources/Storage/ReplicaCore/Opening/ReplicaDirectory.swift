@@ -52,6 +52,14 @@ public struct ReplicaDirectory: Sendable {
         snapshots + "/from-" + ReplicaDirectory.digits(peer) + ".incoming"
     }
 
+    /// A snapshot that has arrived whole, until it is verified.
+    func received(attempt: Int) -> String { snapshots + "/received.\(attempt).new" }
+
+    /// The keyspace that is being built of it. With the highest index, only a start removes it.
+    func keyspaceBuilt(attempt: Int) -> String {
+        path + "/keyspace-" + ReplicaDirectory.digits(.max) + ".\(attempt).new"
+    }
+
     /// A keyspace made of the snapshot of this entry, until it takes the place of `keyspace`.
     public func keyspacePrepared(index: UInt64) -> String {
         path + "/keyspace-" + ReplicaDirectory.digits(index) + ".new"

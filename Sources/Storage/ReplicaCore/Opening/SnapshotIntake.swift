@@ -3,6 +3,11 @@ import Disks
 import Glibc
 public import Keyspace
 
+/// The folders in which intakes build their keyspaces. Two members that take each other for the
+/// leader may send at once, and so may two connections of one. Its lock also covers each step that
+/// depends on which file has a name.
+private let buildFolders: Locked<Set<String>> = Locked([])
+
 /// The file that a snapshot from a peer is received into.
 ///
 /// What came before a broken link or a killed process stays, and the next transfer of the same
@@ -16,6 +21,11 @@ public final class SnapshotIntake {
     private let room: DiskClaim
     private var descriptor: Int32
     private var hasBegun = false
+    private var fileBytes: UInt64 = 0
+    private var writeBehind: WriteBehind = WriteBehind()
+    /// Tells its unfinished files from those of other intakes; nil until it has any.
+    private var attempt: Int?
+    private var restore: GrowingRestore?
 
     public init(_ directory: ReplicaDirectory, from peer: UInt64) throws(ReplicaFailure) {
         self.directory = directory
@@ -25,19 +35,26 @@ public final class SnapshotIntake {
         } catch {
             throw ReplicaFailure(nil, error.description)
         }
-        descriptor = unsafe open(path, O_RDWR | O_CREAT | O_CLOEXEC, 0o600)
-        // A connection that nobody has noticed to be dead may still write there: it keeps that
-        // file, which loses its name.
-        if descriptor >= 0, flock(descriptor, LOCK_EX | LOCK_NB) != 0 {
-            close(descriptor)
-            unsafe unlink(path)
-            descriptor = unsafe open(path, O_RDWR | O_CREAT | O_EXCL | O_CLOEXEC, 0o600)
-            if descriptor >= 0 { flock(descriptor, LOCK_EX | LOCK_NB) }
-        }
-        guard descriptor >= 0 else { throw FileSystem.failure("cannot make", path) }
+        descriptor = try Self.openAlone(path)
         let bytes = lseek(descriptor, 0, SEEK_END)
         if bytes > 0, let identity = try? SnapshotFile.identity(path) {
             resumePoint = SnapshotResumePoint(identity: identity, offset: UInt64(bytes))
+        }
+    }
+
+    private static func openAlone(_ path: String) throws(ReplicaFailure) -> Int32 {
+        try buildFolders.withLock { _ throws(ReplicaFailure) in
+            var descriptor: Int32 = unsafe open(path, O_RDWR | O_CREAT | O_CLOEXEC, 0o600)
+            // A connection that nobody has noticed to be dead may still write there: it keeps that
+            // file, which loses its name.
+            if descriptor >= 0, flock(descriptor, LOCK_EX | LOCK_NB) != 0 {
+                close(descriptor)
+                unsafe unlink(path)
+                descriptor = unsafe open(path, O_RDWR | O_CREAT | O_EXCL | O_CLOEXEC, 0o600)
+                if descriptor >= 0 { flock(descriptor, LOCK_EX | LOCK_NB) }
+            }
+            guard descriptor >= 0 else { throw FileSystem.failure("cannot make", path) }
+            return descriptor
         }
     }
 
@@ -59,6 +76,7 @@ public final class SnapshotIntake {
             lseek(descriptor, off_t(point.offset), SEEK_SET) >= 0
         else { throw FileSystem.failure("cannot write", path) }
         hasBegun = true
+        fileBytes = point.offset
     }
 
     public func append(_ bytes: Bytes) throws(ReplicaFailure) {
@@ -72,17 +90,69 @@ public final class SnapshotIntake {
             discard()
             throw error
         }
+        fileBytes += UInt64(bytes.count)
+        writeBehind.advance(descriptor, to: Int64(fileBytes))
+        restore?.advance(to: fileBytes)
+    }
+
+    /// From now on another thread checks what arrives and builds the keyspace with these options.
+    /// `finish` then waits for it, and reports its errors. Further calls do nothing.
+    public func buildAhead(options: Keyspace.Options) {
+        guard hasBegun, descriptor >= 0, restore == nil else { return }
+        restore = GrowingRestore(
+            reading: descriptor, path: path, into: directory.keyspaceBuilt(attempt: ownAttempt()),
+            options: options, room: room)
+        restore?.advance(to: fileBytes)
+    }
+
+    private func ownAttempt() -> Int {
+        if let attempt { return attempt }
+        var number: Int = 1
+        buildFolders.withLock { folders in
+            while !folders.insert(directory.keyspaceBuilt(attempt: number)).inserted { number += 1 }
+        }
+        attempt = number
+        return number
     }
 
     /// The stream ended too early: what came stays.
     public func interrupt() {
-        if descriptor >= 0 { close(descriptor) }
+        guard descriptor >= 0 else { return }
+        // The next transfer may resume while the unfinished keyspace is being removed.
+        flock(descriptor, LOCK_UN)
+        restore.take()?.cancel()
+        close(descriptor)
         descriptor = -1
+        guard let number: Int = attempt.take() else { return }
+        let built: String = directory.keyspaceBuilt(attempt: number)
+        // What cannot be removed keeps its number, and goes at the next start.
+        guard (try? FileSystem.removeTree(built)) != nil else { return }
+        buildFolders.withLock { _ = $0.remove(built) }
+    }
+
+    /// False once another intake has taken the name, or has finished.
+    private var ownsPath: Bool {
+        var (own, named) = (stat(), stat())
+        return unsafe fstat(descriptor, &own) == 0 && stat(path, &named) == 0
+            && own.st_ino == named.st_ino
     }
 
     private func discard() {
+        buildFolders.withLock { _ in
+            if ownsPath { try? FileSystem.remove(path) }
+        }
+        if let attempt { try? FileSystem.remove(directory.received(attempt: attempt)) }
+        // The next transfer may fit without them.
+        if room.wasRefused { try? removeParts() }
         interrupt()
-        unsafe unlink(path)
+    }
+
+    /// Parts of other snapshots, from members that led before.
+    private func removeParts() throws(ReplicaFailure) {
+        for name in try FileSystem.names(in: directory.snapshots)
+        where name.hasSuffix(".incoming") {
+            try FileSystem.remove(directory.snapshots + "/" + name)
+        }
     }
 
     /// Verifies the whole file, puts it in place, synced, and makes a keyspace of it beside the
@@ -90,35 +160,49 @@ public final class SnapshotIntake {
     public func finish(
         options: Keyspace.Options = Keyspace.Options()
     ) throws(ReplicaFailure) -> (path: String, header: SnapshotHeader) {
-        var added: String?
         defer { room.release() }
         do throws(ReplicaFailure) {
             guard hasBegun else { throw ReplicaFailure(nil, "a snapshot's end before its begin") }
-            let header: SnapshotHeader
-            do throws(KeyspaceError) {
-                header = try SnapshotFile.verify(path)
-            } catch {
-                throw ReplicaFailure(error)
+            // Under this name no later transfer can replace the file while it is checked.
+            let received: String = directory.received(attempt: ownAttempt())
+            try buildFolders.withLock { _ throws(ReplicaFailure) in
+                guard ownsPath else { throw ReplicaFailure(nil, "another transfer took \(path)") }
+                try FileSystem.rename(path, received)
             }
-            try FileSystem.sync(descriptor, path)
+            try removeParts()
+            try FileSystem.sync(descriptor, received)
+            let header: SnapshotHeader = try prepareKeyspace(of: received, options)
             let place = directory.snapshot(index: header.index)
-            if !FileSystem.exists(place) { added = place }
-            try FileSystem.rename(path, place)
-            interrupt()
-            // Parts of other snapshots, from members that led before.
-            for name in try FileSystem.names(in: directory.snapshots)
-            where name.hasSuffix(".incoming") {
-                try FileSystem.remove(directory.snapshots + "/" + name)
-            }
+            try FileSystem.rename(received, place)
             try FileSystem.syncDirectory(directory.snapshots)
-            try directory.prepareKeyspace(
-                bySnapshot: place, index: header.index, options: options, room: room)
+            interrupt()
             return (place, header)
         } catch {
-            // Each further attempt would leave another file on a disk that is nearly full.
-            if room.wasRefused, let added { unsafe unlink(added) }
             discard()
             throw error
         }
+    }
+
+    /// The one pass over the file, which also verifies it.
+    private func prepareKeyspace(
+        of file: String, _ options: Keyspace.Options
+    ) throws(ReplicaFailure) -> SnapshotHeader {
+        let built: String = directory.keyspaceBuilt(attempt: ownAttempt())
+        let header: SnapshotHeader
+        do throws(KeyspaceError) {
+            if let restore {
+                header = try restore.finish()
+            } else {
+                header = try SnapshotFile.restore(file, into: built, options: options, room: room)
+            }
+        } catch {
+            throw ReplicaFailure(error)
+        }
+        let prepared: String = directory.keyspacePrepared(index: header.index)
+        try buildFolders.withLock { _ throws(ReplicaFailure) in
+            // One that is there already is whole, and of the same state.
+            if !FileSystem.exists(prepared) { try FileSystem.rename(built, prepared) }
+        }
+        return header
     }
 }
