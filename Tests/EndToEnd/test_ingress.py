@@ -220,8 +220,9 @@ class IngressTests(unittest.TestCase):
     def test_small_and_large_responses_stay_in_order_when_the_socket_is_full(self):
         """Small ones bypass the channel's queue, except with TLS. Both ways give the same bytes."""
         draw = random.Random(1)
-        bodies = [draw.randbytes(draw.randint(16, draw.choice([3800] * 7 + [20_000])))
-                  for _ in range(400)]
+        # A small one is the first that does not fit.
+        limits = [3800] * 400 + [3800, 3800, 20_000] * 30
+        bodies = [draw.randbytes(draw.randint(16, limit)) for limit in limits]
         requests = b"".join(b"POST / HTTP/1.1\r\nHost: web.test\r\nContent-Length: %d\r\n\r\n%s"
                             % (len(body), body) for body in bodies)
         for port in self.cluster.http_port, self.cluster.tls_port:
@@ -236,11 +237,11 @@ class IngressTests(unittest.TestCase):
                     ssl._create_unverified_context().wrap_socket(connection))
             reader = self.enterContext(connection.makefile("rb"))
             sent = 0
-            for body in bodies:
-                # It reads only when the proxy takes no more requests.
-                connection.settimeout(0.005)
+            for number, body in enumerate(bodies):
+                # Now and then it reads nothing until the proxy takes no more requests.
+                connection.settimeout(0.5)
                 with contextlib.suppress(TimeoutError):
-                    while sent < len(requests):
+                    while number % 150 == 0 and sent < len(requests):
                         sent += connection.send(requests[sent:sent + 8192])
                 connection.settimeout(30)
                 while sent < requests.index(body) + len(body):
