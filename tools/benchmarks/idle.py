@@ -1,5 +1,6 @@
-"""What an idle cluster costs: the CPU time and wake-ups of three replicas and one node, and the
-bytes that one replica and one node write to disk. Nothing else may write to that disk meanwhile."""
+"""What an idle cluster costs: the CPU time and wake-ups of one node with one replica and with three,
+and the bytes that one replica and one node write to disk. Nothing else may write to that disk
+meanwhile. Only Martlet's processes count, not containerd."""
 
 import argparse
 import collections
@@ -17,8 +18,8 @@ DAY_SECONDS = 86_400
 
 
 @contextlib.contextmanager
-def idle_cluster(replicas: int, settle_seconds: int) -> Iterator[Cluster]:
-    with contextlib.closing(Cluster(replicas=replicas)) as cluster:
+def idle_cluster(replicas: int, settle_seconds: int, *flags: str) -> Iterator[Cluster]:
+    with contextlib.closing(Cluster(replicas=replicas, flags=flags)) as cluster:
         cluster.up()
         time.sleep(settle_seconds)
         yield cluster
@@ -35,11 +36,11 @@ def processes(directory: str) -> Iterator[tuple[pathlib.Path, str]]:
             yield process, words[1]
 
 
-def usage(directory: str) -> tuple[dict[str, float], dict[str, float]]:
-    """CPU seconds, with those of ended children, and wake-ups of the cluster's processes, summed
-    by subcommand."""
+def usage(directory: str) -> tuple[dict[str, float], dict[tuple[str, str], int]]:
+    """CPU seconds, with those of ended children, by subcommand; and wake-ups by subcommand and
+    thread."""
     seconds: dict[str, float] = collections.defaultdict(float)
-    wakeups: dict[str, float] = collections.defaultdict(float)
+    wakeups: dict[tuple[str, str], int] = {}
     for process, name in processes(directory):
         try:
             # Linux's id of another process's CPU clock, as clock_getcpuclockid makes it.
@@ -47,23 +48,29 @@ def usage(directory: str) -> tuple[dict[str, float], dict[str, float]]:
             fields = (process / "stat").read_text().rsplit(")", 1)[1].split()
             seconds[name] += (int(fields[13]) + int(fields[14])) / TICKS
             for thread in (process / "task").iterdir():
-                status = (thread / "status").read_text()
-                wakeups[name] += int(status.split("\nvoluntary_ctxt_switches:")[1].split()[0])
+                with contextlib.suppress(OSError):
+                    status = (thread / "status").read_text().split("\nvoluntary_ctxt_switches:")
+                    wakeups[name, thread.name] = int(status[1].split()[0])
         except OSError:
-            continue  # The process or thread has ended.
+            continue  # The process has ended.
     return seconds, wakeups
 
 
-def measure_cpu(options: argparse.Namespace) -> None:
-    with idle_cluster(3, options.settle_seconds) as cluster:
+def measure_cpu(options: argparse.Namespace, replicas: int, label: str) -> None:
+    with idle_cluster(replicas, options.settle_seconds, "--runtime", options.runtime) as cluster:
         (seconds, wakeups), start = usage(cluster.directory), time.monotonic()
-        time.sleep(options.cpu_seconds)
-        (used, woken), passed = usage(cluster.directory), time.monotonic() - start
-    rows = [(name, used[name] - seconds[name], woken[name] - wakeups[name])
+        # A thread takes its count with it when it ends, so the counts are read again and again.
+        used, woken = seconds, dict(wakeups)
+        while (passed := time.monotonic() - start) < options.cpu_seconds:
+            time.sleep(1)
+            used, latest = usage(cluster.directory)
+            woken.update(latest)
+    rows = [(name, used[name] - seconds[name],
+             sum(count - wakeups.get(key, 0) for key, count in woken.items() if key[0] == name))
             for name in sorted({*used, *seconds})]
     total = ("all processes", sum(row[1] for row in rows), sum(row[2] for row in rows))
     for name, cpu, count in [*rows, total]:
-        print(f"three replicas, {name}: {100 * cpu / passed:.2f} % of a core,"
+        print(f"{label}, {name}: {100 * cpu / passed:.2f} % of a core,"
               f" {count / passed:.0f} wake-ups a second")
 
 
@@ -106,9 +113,13 @@ def main(arguments: list[str]) -> int:
     parser.add_argument("--settle-seconds", type=int, default=12)
     parser.add_argument("--cpu-seconds", type=int, default=20, help="0 leaves the CPU out")
     parser.add_argument("--disk-seconds", type=int, default=600, help="0 leaves the disk out")
+    parser.add_argument("--runtime", choices=["containerd", "process"],
+                        default="containerd" if os.geteuid() == 0 else "process",
+                        help="the node's, for the CPU time and the wake-ups")
     options = parser.parse_args(arguments)
     if options.cpu_seconds > 0:
-        measure_cpu(options)
+        measure_cpu(options, 1, "one replica")
+        measure_cpu(options, 3, "three replicas")
     if options.disk_seconds > 0:
         measure_disk(options)
     return 0

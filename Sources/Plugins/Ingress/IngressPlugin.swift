@@ -1,5 +1,6 @@
 public import Basics
 import HTTP
+import Host
 import Kinds
 public import Logging
 public import NIOCore
@@ -151,7 +152,7 @@ public struct IngressPlugin: Sendable {
                 }
             }
             tasks.addTask {
-                while (try? await Task.sleep(for: .seconds(1))) != nil {
+                await Pulse.polls.run(everyMilliseconds: 1_000) {
                     await proxy.tick()
                     reportUse(status)
                     proxy.postFailures(to: options.faults)
@@ -162,7 +163,7 @@ public struct IngressPlugin: Sendable {
                     wake.yield()
                 }
             }
-            tasks.addTask {
+            tasks.addTask(executorPreference: Pulse.polls) {
                 await report(at: wakeUps) {
                     let pinned: [EventRecord] = pinWarnings.withLock { $0 }
                     return await secrets.warnings + routeWarnings.withLock { $0 } + pinned

@@ -1,4 +1,5 @@
 import Basics
+import Host
 public import Logging
 import Objects
 public import Reconciling
@@ -25,7 +26,7 @@ public struct NetworkWarnings: Sendable {
         let source = EventSource(component: "martlet-network", host: hostName)
         var writer = EventWriter(store: store, source: source)
         var due: [EventRecord: MonotonicTime] = [:]
-        while (try? await Task.sleep(for: .seconds(1))) != nil {
+        await Pulse.polls.run(everyMilliseconds: 1_000) {
             let (earlier, now): ([EventRecord: MonotonicTime], MonotonicTime) = (due, .now())
             due = [:]
             for var problem in problems() {

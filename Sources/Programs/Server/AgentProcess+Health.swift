@@ -23,12 +23,10 @@ extension AgentProcess {
         let own = FaultBoard()
         var watch = NetworkWatch(now: .now())
         var published: [NetworkFault.Area: FaultList] = [:]
-        while (try? await Task.sleep(for: .seconds(1))) != nil {
+        await Pulse.polls.run(everyMilliseconds: 1_000) {
             // An agent that was started by hand may never have had a network process beside it.
-            if speaksForHost, link != nil || Files.exists(NetworkProcess.lockPath(in: directory)),
-                let reading = try? await onThread({ file.read() })
-            {
-                watch.record(reading, now: .now(), wall: .now())
+            if speaksForHost, link != nil || Files.exists(NetworkProcess.lockPath(in: directory)) {
+                watch.record(file.read(), now: .now(), wall: .now())
             }
             own.set(
                 failures().map { NetworkFault(.host, reason: "RepairFailed", message: $0) },

@@ -297,7 +297,7 @@ package struct AgentProcess {
             .log
         repeat {
             try? await host.blocking { LogRotation().rotateIfFull(path) }
-        } while (try? await Task.sleep(for: .milliseconds(LogRotation.intervalMilliseconds))) != nil
+        } while await Pulse.deadlines.nextBeat(ofMilliseconds: LogRotation.intervalMilliseconds)
     }
 
     private func clientTLS() throws(CommandError) -> TLSClientOptions {

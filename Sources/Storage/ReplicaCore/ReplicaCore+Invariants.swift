@@ -64,6 +64,9 @@ extension ReplicaCore {
         try require(
             !clock.isResting || raft?.role == .follower || raft?.isIdleLeader == true,
             "only a follower or an idle leader skips a tick")
+        try require(
+            clock.dozeTicks == 0 || raft?.leadsAlone == true && raft?.isIdleLeader == true,
+            "only an idle leader without other members dozes")
     }
 
     /// These hold once every Ready is done, because a change of role comes in one.

@@ -7,6 +7,8 @@ import Raft
 /// once there is space again. When the members with space are no quorum, all refuse what needs
 /// room. Reads, deletes, compaction and the end of leases go on.
 extension ReplicaCore {
+    private static let ampleBytes: UInt64 = 2 << 30
+
     func watchSpace() {
         // Whoever fills the last of a disk is quick.
         guard ticks % 4 == 0 || space.isLow, memberID != 0, isStateKnown,
@@ -18,6 +20,7 @@ extension ReplicaCore {
         let isRaised = cluster.alarms.contains(
             ClusterAlarm(memberID: memberID, kind: .noSpace))
         space.isLow = disk.freeBytes < limits.enough
+        space.isAmple = disk.freeBytes > limits.enough + Self.ampleBytes
         if !isRaised { postponeSteppingAside() }
         guard isRaised || space.isLow || space.isAside || limits.quota > 0 else { return }
         let usage = keyspace.fileUsage()

@@ -139,7 +139,9 @@ public final class ReplicaCore {
         hasMore ? now : clock.nextTick.advanced(milliseconds: slack + rest)
     }
 
-    private var rest: UInt64 { clock.isResting ? settings.heartbeatMilliseconds : 0 }
+    private var rest: UInt64 {
+        (clock.isResting ? 1 : UInt64(clock.dozeTicks)) * settings.heartbeatMilliseconds
+    }
 
     /// A follower counts the tick that it slept through when it wakes, so it misses a leader no
     /// later for resting.
@@ -173,6 +175,7 @@ public final class ReplicaCore {
         self.now = now
         raft?.setClock(now.nanoseconds)
         if !isBrief, isVersionUnsaved { try saveVersion() }
+        if clock.dozeTicks > 0 { try endDoze() }
         // Its time was before the heartbeat that may be among the inputs.
         if owesTick, !space.isAside { raft?.tick(beats: false) }
         for input in inputs { try take(input) }
@@ -211,9 +214,10 @@ public final class ReplicaCore {
     private func endRound() {
         if changes.invited != openInvitations { connect() }
         stopIfHandedOver()
-        clock.isResting = mayRest
         publishStatus()
         reviewAloneAfterRound()
+        planDoze()
+        clock.isResting = clock.dozeTicks == 0 && mayRest
     }
 
     private func take(_ input: ReplicaInput) throws(ReplicaFailure) {
@@ -285,10 +289,10 @@ public final class ReplicaCore {
     }
 
     /// What a tick is for beside Raft.
-    private func doChores() throws(ReplicaFailure) {
+    func doChores(endsLeases: Bool = true) throws(ReplicaFailure) {
         clock.ticks += 1
         campaignIfFirst()
-        expireLeases()
+        if endsLeases { expireLeases() }
         advanceMembers()
         askStrangersAway()
         expireTransfers()
@@ -303,8 +307,9 @@ public final class ReplicaCore {
         announceIfDue()
         releaseLog()
         try compactWhenIdle()
-        try packRecords()
+        let isPacking: Bool = try packRecords()
         try adjustSpares()
+        clock.hasUpkeep = isPacking || keyspace.hasStepsLeft
         askForHashes()
         remindOfConflict()
         try advanceDivergence()
@@ -333,15 +338,16 @@ public final class ReplicaCore {
     }
 
     /// Not while a member may run release 0.3: until then this one can go back, too.
-    private func packRecords() throws(ReplicaFailure) {
-        guard isStateKnown, !space.isLow, version.stored >= .packedRecords else { return }
+    /// Returns whether there may be more to pack.
+    private func packRecords() throws(ReplicaFailure) -> Bool {
+        guard isStateKnown, !space.isLow, version.stored >= .packedRecords else { return false }
         // Likewise the first delta waits until no member runs 0.4.
         let allowsDeltas: Bool =
             keyspace.replacedBytes > 0
             || cluster.members.allSatisfy {
                 $0.id == memberID || announcements.heard[$0.id]?.contains(.readsDeltas) == true
             }
-        do throws(KeyspaceError) { try keyspace.packStep(allowsDeltas: allowsDeltas) } catch {
+        do throws(KeyspaceError) { return try keyspace.packStep(allowsDeltas: allowsDeltas) } catch {
             throw ReplicaFailure(error)
         }
     }

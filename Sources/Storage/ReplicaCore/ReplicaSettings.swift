@@ -24,6 +24,7 @@ public struct ReplicaSettings: Sendable {
     public var heartbeatMilliseconds: UInt64 = 50
     /// Whether an idle leader leaves out every second heartbeat, and replicas count two ticks in
     /// one wake-up. Only with an election timeout of six heartbeats or more, and no read leases.
+    /// An idle replica without other members sleeps for up to a second.
     public var restsWhenIdle = false
     /// Followers campaign after this much silence at least, twice as much at most.
     public var electionMilliseconds: UInt64 = 300

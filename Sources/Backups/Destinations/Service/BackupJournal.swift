@@ -5,7 +5,7 @@ import Host
 import HostFiles
 
 /// What a server and the commands on its host tell each other about backups. It works while the
-/// store does not; docs/internals/formats/repository.md. All calls block.
+/// store does not; docs/internals/formats/repository.md. An update blocks.
 struct BackupJournal: Codable, Sendable, Equatable {
     /// A command's verification of the repository, which the server has yet to put into the store.
     struct Pending: Codable, Sendable, Equatable {

@@ -72,7 +72,12 @@ package final class BackupService: Sendable {
                 let message = "backups: \(error)"
                 if message != exchange(&told, with: message) { log.warning("\(message)") }
             }
-        } while (try? await Task.sleep(for: .seconds(1))) != nil
+        } while await Pulse.polls.poll(everyMilliseconds: 1_000, until: { hasNews })
+    }
+
+    /// Whether the journal's file differs from what was last seen, or cannot be read.
+    private var hasNews: Bool {
+        isOnDuty && (try? BackupJournal.read(directory)) != journal.withLock { $0 }
     }
 
     func policy(_ kind: BackupPolicy.Kind, _ settings: BackupSettings) -> BackupPolicy {
@@ -92,13 +97,13 @@ package final class BackupService: Sendable {
             source: source, directory: directory, planner: BackupPlanner(policy(kind, settings)))
     }
 
-    /// Waits, but not beyond a new request. False once the task is cancelled.
+    /// Waits for at most so long, and not beyond a new request. False once the task is cancelled.
     func rest(seconds: UInt64, served: Int64) async -> Bool {
-        for _ in 0..<seconds {
-            guard (try? await Task.sleep(for: .seconds(1))) != nil else { return false }
-            if journal.withLock({ $0.accepted != served }) { break }
+        let end: MonotonicTime = Pulse.beat(ofMilliseconds: seconds * 1_000)
+        // The journal is read at whole seconds, so a request is seen here half a second later.
+        return await Pulse.polls.poll(everyMilliseconds: 500) {
+            end <= .now() || journal.withLock { $0.accepted != served }
         }
-        return true
     }
 
     /// Changes the journal. A failure is only logged.

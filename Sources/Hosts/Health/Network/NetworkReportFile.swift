@@ -28,11 +28,12 @@ package struct NetworkReportFile: Sendable {
         var held: (descriptor: Int32, version: Int, ports: Set<HostPort>)?
         defer { if let held { close(held.descriptor) } }
         var hasWarned: Bool = false
+        func isOutdated() -> Bool {
+            guard let held, isCurrent(held.descriptor) else { return true }
+            return held.version != board.version || held.ports != ingressPorts()
+        }
         repeat {
             let (version, ports): (Int, Set<HostPort>) = (board.version, ingressPorts())
-            if let held, held.version == version, held.ports == ports, isCurrent(held.descriptor) {
-                continue
-            }
             // Also after a failure, because no report is better than an outdated one.
             let previous: Int32? = held.take()?.descriptor
             defer { if let previous { close(previous) } }
@@ -45,10 +46,10 @@ package struct NetworkReportFile: Sendable {
                 if !hasWarned { log.warning("cannot report the network's faults: \(error)") }
             }
             hasWarned = held == nil
-        } while (try? await Task.sleep(for: .seconds(1))) != nil
+        } while await Pulse.polls.poll(everyMilliseconds: 1_000, until: { isOutdated() })
     }
 
-    /// Blocks. The writer must not call it, because closing the file would end its lock.
+    /// The writer must not call it, because closing the file would end its lock.
     package func read() -> Reading {
         let descriptor: Int32 = unsafe open(path, O_RDONLY | O_CLOEXEC)
         if descriptor < 0, errno == ENOENT { return .absent }

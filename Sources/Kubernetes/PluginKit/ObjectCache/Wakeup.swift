@@ -1,4 +1,5 @@
 public import Basics
+import Host
 
 /// Wakes one waiting task. A signal that comes early is kept for the next wait.
 public final class Wakeup: Sendable {
@@ -6,7 +7,7 @@ public final class Wakeup: Sendable {
         var isSignalled: Bool = false
         var waiter: CheckedContinuation<Void, Never>?
         /// The earliest deadline. It outlives a wait, so that a busy loop starts few timers.
-        var alarm: (time: MonotonicTime, task: Task<Void, Never>)?
+        var alarm: Pulse.Alarm?
     }
 
     private let state: Locked<State> = Locked(State())
@@ -14,7 +15,7 @@ public final class Wakeup: Sendable {
     public init() {}
 
     deinit {
-        state.withLock { $0.alarm }?.task.cancel()
+        if let alarm = state.withLock({ $0.alarm }) { Pulse.deadlines.cancel(alarm) }
     }
 
     public func signal() {
@@ -45,14 +46,14 @@ public final class Wakeup: Sendable {
     private func setAlarm(_ deadline: MonotonicTime) {
         let now: MonotonicTime = .now()
         guard now < deadline else { return signal() }
-        let previous: (time: MonotonicTime, task: Task<Void, Never>)? = state.withLock { $0.alarm }
-        if let previous, now < previous.time, previous.time <= deadline { return }
-        previous?.task.cancel()
-        let time: MonotonicTime = min(deadline, now.advanced(milliseconds: 60_000))
-        let task: Task<Void, Never> = Task { [weak self] in
-            try? await Task.sleep(nanoseconds: time.nanoseconds - now.nanoseconds + 100_000)
-            if !Task.isCancelled { self?.signal() }
+        if let previous: Pulse.Alarm = state.withLock({ $0.alarm }) {
+            if now < previous.time, previous.time <= deadline { return }
+            Pulse.deadlines.cancel(previous)
         }
-        state.withLock { $0.alarm = (time, task) }
+        let time: MonotonicTime = min(deadline, now.advanced(milliseconds: 60_000))
+        let alarm: Pulse.Alarm = Pulse.deadlines.schedule(at: time) { [weak self] in
+            self?.signal()
+        }
+        state.withLock { $0.alarm = alarm }
     }
 }

@@ -1,9 +1,9 @@
 import Basics
-import Dispatch
+import Host
 import ObjectCache
 import Store
 
-/// Keeps a lease alive until released. It has its own queue, so busy tasks cannot delay it.
+/// Keeps a lease alive until released. It needs no task, so busy tasks cannot delay it.
 ///
 /// While the store is unreachable the lease may expire unnoticed. The fence in each commit keeps
 /// a deposed leader from writing.
@@ -12,26 +12,31 @@ final class LeaseRenewal: Sendable {
     let wakeup: Wakeup = Wakeup()
     private let store: any Store
     private let lease: Int64
-    private let periodMilliseconds: Int
-    private let queue: DispatchQueue = DispatchQueue(label: "lease-renewal")
+    private let periodMilliseconds: UInt64
+    /// From a request until one succeeds.
+    private let isRenewing: Locked<Bool> = Locked(false)
     private let lost: Locked<Bool> = Locked(false)
     private let clock: Locked<UptimeClock>
 
     init(store: any Store, lease: Int64, ttlSeconds: Int64) {
         self.store = store
         self.lease = lease
-        periodMilliseconds = Int(ttlSeconds) * 1000 / 3
+        periodMilliseconds = UInt64(ttlSeconds) * 1000 / 3
         clock = Locked(UptimeClock(trustMilliseconds: UInt64(ttlSeconds) * 1000, now: .now()))
-        schedule(after: periodMilliseconds)
+        scheduleBeat()
     }
 
     var isLost: Bool { lost.withLock { $0 } }
 
     var uptime: MonotonicTime { clock.withLock { $0.read(now: .now()) } }
 
-    private func schedule(after milliseconds: Int) {
-        queue.asyncAfter(deadline: .now() + .milliseconds(milliseconds)) { [weak self] in
-            self?.renew()
+    /// The renewals of a process fall due together.
+    private func scheduleBeat() {
+        Pulse.deadlines.schedule(at: Pulse.beat(ofMilliseconds: periodMilliseconds)) {
+            [weak self] in
+            guard let self else { return }
+            scheduleBeat()
+            if !isRenewing.withLock({ exchange(&$0, with: true) }) { renew() }
         }
     }
 
@@ -41,11 +46,14 @@ final class LeaseRenewal: Sendable {
             switch result {
             case .success:
                 clock.withLock { $0.storeAnswered(now: .now()) }
-                schedule(after: periodMilliseconds)
+                isRenewing.withLock { $0 = false }
             case .failure(let error) where error.code == .notFound:
                 lost.withLock { $0 = true }
                 wakeup.signal()
-            case .failure: schedule(after: 200)
+            case .failure:
+                Pulse.deadlines.schedule(at: .now().advanced(milliseconds: 200)) { [weak self] in
+                    self?.renew()
+                }
             }
         }
     }

@@ -1,5 +1,6 @@
 import Basics
 import HTTP
+import Host
 import Objects
 import RBAC
 import Tokens
@@ -66,7 +67,7 @@ final class CredentialMonitor: Sendable {
             state.holders[credential, default: Holder()].endings[number] = end
             return (number, state.isRunning)
         }
-        if !wasRunning { Task { await self.run() } }
+        if !wasRunning { Task(executorPreference: Pulse.deadlines) { await self.run() } }
         return Ticket(credential: credential, number: number)
     }
 
@@ -82,7 +83,7 @@ final class CredentialMonitor: Sendable {
     /// Returns when no request is left.
     private func run() async {
         while true {
-            try? await Task.sleep(for: .seconds(1))
+            await Pulse.deadlines.nextBeat(ofMilliseconds: 1_000)
             let holders: [Credential: Holder] = state.withLock { state in
                 state.isRunning = !state.holders.isEmpty
                 return state.holders

@@ -1,6 +1,7 @@
 import Admission
 public import Basics
 import Documents
+import Host
 import HostState
 import Kinds
 import ObjectCache
@@ -36,7 +37,7 @@ extension APIServer {
         guard let network = options.network else { return }
         let bootstrap = Bootstrap(
             service: service, apiPort: options.port, network: network)
-        while (try? await Task.sleep(for: .seconds(5))) != nil {
+        while await Pulse.deadlines.nextBeat(ofMilliseconds: 5_000) {
             // A failure means that the store is unavailable or another server was faster.
             let objects = NetworkBootstrap(bootstrap: bootstrap, network: network)
             try? await objects.publishAPI()

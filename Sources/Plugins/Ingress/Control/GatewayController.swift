@@ -1,6 +1,7 @@
 import Basics
 import Documents
 import GatewayKinds
+import Host
 import Kinds
 import Logging
 import NetworkBudget
@@ -149,7 +150,7 @@ actor GatewayController {
     }
 
     private func tick() async {
-        while (try? await Task.sleep(for: .seconds(1))) != nil {
+        while await Pulse.deadlines.nextBeat(ofMilliseconds: 1_000) {
             if plan.bindings.values.contains(where: { $0 != nil }) { changed.continuation.yield() }
         }
     }

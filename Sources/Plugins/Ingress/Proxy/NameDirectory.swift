@@ -80,6 +80,8 @@ final class NameDirectory: Sendable {
         }
     }
 
+    var hasResults: Bool { state.withLock { !$0.tenants.isEmpty } }
+
     func tick() {
         state.withLock { state in
             for (namespace, var tenant) in state.tenants {

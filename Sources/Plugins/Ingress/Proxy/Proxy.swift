@@ -6,6 +6,7 @@ import NIOPosix
 import NIOSSL
 package import NetworkBudget
 import NetworkFaults
+import Synchronization
 
 /// The data path: listening sockets and one worker for each event loop.
 package final class Proxy: Sendable {
@@ -192,6 +193,10 @@ package final class Proxy: Sendable {
         names.tick()
         var usages: [[String: Int]] = []
         for worker in workers {
+            guard worker.needsTicks.load(ordering: .relaxed) || names.hasResults else {
+                usages.append([:])
+                continue
+            }
             let usage: EventLoopFuture<[String: Int]> = worker.loop.submit {
                 worker.tick()
                 return worker.count()

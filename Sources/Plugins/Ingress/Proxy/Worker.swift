@@ -2,6 +2,7 @@ import Basics
 import HTTP
 import Logging
 import NIOCore
+import Synchronization
 
 /// In seconds.
 enum Timeouts {
@@ -57,7 +58,11 @@ final class Worker: @unchecked Sendable {
     private let published: PublishedRoutes
     let budget: ConnectionBudget
     /// The clients whose first bytes have yet to decide who serves them.
-    var arrivals: [ObjectIdentifier: any Channel] = [:]
+    var arrivals: [ObjectIdentifier: any Channel] = [:] {
+        didSet { needsTicks.store(true, ordering: .relaxed) }
+    }
+    /// False while the worker has nothing to time or to count. Any thread may read it.
+    let needsTicks: Atomic<Bool> = Atomic(true)
     /// Since the last count.
     private var intakeBytes: Int = 0
     private var isCounting: Bool = false
@@ -148,6 +153,7 @@ final class Worker: @unchecked Sendable {
         if let pool = pools[endpoint] { return pool }
         let pool = EndpointPool(endpoint, worker: self)
         pools[endpoint] = pool
+        needsTicks.store(true, ordering: .relaxed)
         return pool
     }
 
@@ -162,6 +168,7 @@ final class Worker: @unchecked Sendable {
     func add(_ member: any Supervised) {
         assertOwner(loop.inEventLoop)
         members[ObjectIdentifier(member)] = member
+        needsTicks.store(true, ordering: .relaxed)
     }
 
     func remove(_ member: any Supervised) {
@@ -180,6 +187,8 @@ final class Worker: @unchecked Sendable {
         for member in Array(members.values) { member.tick() }
         for pool in Array(pools.values) { pool.tick() }
         pools = pools.filter { !$0.value.isUnused }
+        let isIdle: Bool = members.isEmpty && pools.isEmpty && arrivals.isEmpty && retiring.isEmpty
+        needsTicks.store(!isIdle, ordering: .relaxed)
     }
 
     /// Called for whatever may add to the worker's holdings.

@@ -30,10 +30,12 @@ extension CRIRuntime {
             group.addTask {
                 // Docker rotates its own files, and cannot reopen them.
                 while !Task.isCancelled, !self.isDocker {
-                    await self.state.wait { $0.containers.values.contains { $0.state == .running } }
                     // A container that floods its log is checked more often.
-                    let pause: Int = await self.rotateLogs() ? 100 : 1_000
-                    try? await Task.sleep(for: .milliseconds(pause))
+                    if await self.rotateLogs() {
+                        try? await Task.sleep(for: .milliseconds(100))
+                    } else {
+                        await Pulse.polls.poll(everyMilliseconds: 1_000) { self.hasLogToRotate }
+                    }
                 }
             }
             // containerd announces exits, so its lists are only a safety net.
@@ -111,8 +113,22 @@ extension CRIRuntime {
             {
                 state.update { $0.problem = outage }
             }
-            try? await Task.sleep(for: .seconds(problem == nil ? 5 : 1))
+            await Pulse.deadlines.nextBeat(ofMilliseconds: problem == nil ? 5_000 : 1_000)
         }
+    }
+
+    private var hasLogToRotate: Bool {
+        state.value.containers.values.contains {
+            guard $0.state == .running else { return false }
+            let path: String = logPath(sandbox: $0.sandbox, container: $0.name, attempt: $0.attempt)
+            return Self.size(ofLog: path) ?? .max > Self.logBytesMax
+        }
+    }
+
+    /// A link leads to a file of the runtime's own, and its size is never over the limit.
+    private static func size(ofLog path: String) -> Int? {
+        var status = stat()
+        return unsafe lstat(path, &status) == 0 ? status.st_size : nil
     }
 
     /// Returns whether it rotated any.
@@ -133,10 +149,8 @@ extension CRIRuntime {
 
     /// Returns whether the runtime has to open a new file, also after an earlier request failed.
     private static func rotate(_ path: String) -> Bool {
-        var status = stat()
-        // A link leads to a file of the runtime's own, and its size is never over the limit.
-        guard unsafe lstat(path, &status) == 0 else { return true }
-        guard status.st_size > logBytesMax else { return false }
+        guard let bytes: Int = size(ofLog: path) else { return true }
+        guard bytes > logBytesMax else { return false }
         for index in (1...LogFile.rotatedMax).reversed() {
             try? Files.rename(index == 1 ? path : "\(path).\(index - 1)", to: "\(path).\(index)")
         }

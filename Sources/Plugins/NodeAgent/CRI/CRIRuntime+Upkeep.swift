@@ -45,7 +45,7 @@ extension CRIRuntime {
     func keepReady() async {
         for (reason, message) in state.value.startWarnings { warn(reason, message) }
         var nextTrial = MonotonicTime.now()
-        while (try? await Task.sleep(for: .seconds(5))) != nil {
+        while await Pulse.deadlines.nextBeat(ofMilliseconds: 5_000) {
             // A stop waits for this round, and then removes what it has made.
             state.update { $0.sandboxesStarting += 1 }
             defer { state.update { $0.sandboxesStarting -= 1 } }

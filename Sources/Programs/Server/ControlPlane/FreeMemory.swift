@@ -1,4 +1,5 @@
 import Glibc
+import Host
 
 /// By default jemalloc returns an arena's free memory only while that arena is busy, so a server
 /// would keep what its last large request took. See docs/internals/decisions/0010-allocator.md.
@@ -18,7 +19,7 @@ enum FreeMemory {
         let control: Control = unsafe unsafeBitCast(symbol, to: Control.self)
         // That number stands for all arenas.
         while !Task.isCancelled, unsafe control("arena.4096.decay", nil, nil, nil, 0) == 0 {
-            try? await Task.sleep(for: .seconds(5))
+            await Pulse.deadlines.nextBeat(ofMilliseconds: 5_000)
         }
     }
 }

@@ -58,7 +58,7 @@ package struct ServerProcess {
             let place: String = port.port == 0 ? "a Unix socket" : "port \(port.port)"
             log.info("\(replica.name) serves etcd clients on \(place)")
         }
-        watchDirectory(group, stop)
+        watchDirectory(stop)
         var apiPort: HTTPServer?
         if await waitForStore(store, running, stop) {
             var plane: ControlPlane?
@@ -111,7 +111,7 @@ package struct ServerProcess {
                 running, folder: directory.replicaPath(replica.number) + "/snapshots")
             ports = try await startStorePorts(store, running, admin, nil, early, group)
         }
-        watchDirectory(group, stop)
+        watchDirectory(stop)
         let host = WitnessHost(directory: directory, link: link)
         async let staying: Void = host.stayJoined(group, until: stop)
         if await waitForStore(store, running, stop) {
@@ -344,17 +344,17 @@ package struct ServerProcess {
     /// A directory removed under a running replica must not go on collecting acknowledgements:
     /// its files have no name any more. The process ends and comes back as a replica that lost
     /// its directory.
-    private func watchDirectory(_ group: any EventLoopGroup, _ stop: StopLatch) {
+    private func watchDirectory(_ stop: StopLatch) {
         let path = directory.replicaPath(replica.number)
         let (log, link) = (log, link)
         let first = Files.identity(path)
-        group.next().scheduleRepeatedTask(
-            initialDelay: .milliseconds(500), delay: .milliseconds(500)
-        ) { _ in
-            guard !stop.isRaised, Files.identity(path) != first else { return }
+        Task(executorPreference: Pulse.polls) {
+            await Pulse.polls.poll(everyMilliseconds: 500) {
+                !stop.isRaised && Files.identity(path) != first
+            }
             log.error("\(path) was removed under the running replica")
             link?.send(.failed("\(path) was removed under the running replica"))
-            // Exit handlers wait for threads, which an event loop must not do.
+            // Exit handlers wait for threads, which a task must not do.
             _exit(1)
         }
     }

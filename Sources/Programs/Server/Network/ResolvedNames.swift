@@ -33,7 +33,7 @@ final class ResolvedNames: Sendable {
 
     /// Looks the names up again and again, until the task is cancelled.
     func keep(_ hosts: () -> [String]) async {
-        while (try? await Task.sleep(for: .seconds(10))) != nil {
+        while await Pulse.deadlines.nextBeat(ofMilliseconds: 10_000) {
             await refresh(hosts(), waitingMilliseconds: 600_000)
         }
     }

@@ -59,17 +59,18 @@ package struct PluginsProcess: Sendable {
         environment.onLeadership = { leads in leading.withLock { $0 += leads ? 1 : -1 } }
         let apiAddress = try HostSettings.read(directory)?.apiAddress
         let controllers = try controllerConfiguration(environment, server)
-        let standby: Task<Void, any Error> = Task {
-            var idleSeconds: Int = 0
-            while idleSeconds < Self.standbySeconds {
-                try await Task.sleep(for: .seconds(2))
-                idleSeconds = leading.withLock { $0 } > 0 ? 0 : idleSeconds + 2
+        let standby: Task<Void, Never> = Task {
+            var lastLed: MonotonicTime = .now()
+            let isOver: Bool = await Pulse.polls.poll(everyMilliseconds: 2_000) {
+                let now: MonotonicTime = .now()
+                if leading.withLock({ $0 }) > 0 { lastLed = now }
                 // The controllers reserve and publish that address. The server starts them anew.
                 if let host = try? HostSettings.read(directory), host.apiAddress != apiAddress {
-                    break
+                    return true
                 }
+                return now.milliseconds(since: lastLed) / 1_000 >= Self.standbySeconds
             }
-            stop.raise()
+            if isOver { stop.raise() }
         }
         defer { standby.cancel() }
         await stop.run { [environment] in await runPlugins(server.store, environment, controllers) }

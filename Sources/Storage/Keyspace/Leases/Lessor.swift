@@ -197,6 +197,18 @@ public struct Lessor: Sendable {
     /// When to ask `expired` next, perhaps too early; nil when there is no lease.
     public var nextExpiry: MonotonicTime? { expiries.min?.time }
 
+    /// When the next lease ends or needs a checkpoint, unless it is renewed; nil if none will.
+    public mutating func nextAlarm() -> MonotonicTime? {
+        while let alarm = expiries.min, leases[alarm.id]?.alarm != alarm.time {
+            expiries.removeMin()
+        }
+        while let alarm = checkpointAlarms.min, leases[alarm.id]?.checkpoint != alarm.time {
+            checkpointAlarms.removeMin()
+        }
+        guard let checkpoint: MonotonicTime = checkpointAlarms.min?.time else { return nextExpiry }
+        return min(checkpoint, nextExpiry ?? checkpoint)
+    }
+
     /// The first checkpoint comes when half of the time is gone, so that a lease that is kept alive
     /// needs none; from then on one with each eighth. After a failover a lease ends late by an
     /// eighth of its time, or by half if it was granted or kept alive shortly before.

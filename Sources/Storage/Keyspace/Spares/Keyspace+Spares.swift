@@ -39,6 +39,11 @@ extension Keyspace {
         }
     }
 
+    /// Whether `compactStep` or `spareStep` is in the middle of its work.
+    public var hasStepsLeft: Bool {
+        stored.withLock { $0.isCompacting } || spares.withLock { $0.policy.isTaking }
+    }
+
     /// Gives some of the spare pages back, for a file that must not grow while it has any.
     public func releaseSparesStep() throws(KeyspaceError) {
         guard sparePages > 0 else { return }

@@ -15,7 +15,7 @@ package struct SparePolicy: Sendable {
     private var wasBusy: Bool = false
     /// The largest demand of one transaction, in this window and in the one before.
     private var demands: (current: Int, previous: Int) = (0, 0)
-    private var isTaking: Bool = false
+    private(set) var isTaking: Bool = false
 
     package init(appliedIndex: UInt64) { windowIndex = appliedIndex }
 

@@ -14,6 +14,11 @@ struct QueuedRequests {
     /// The leader was not ready for them: they are asked again with the next tick.
     var lateQuestions: [PendingQuestion] = []
 
+    var isEmpty: Bool {
+        writes.isEmpty && postponed.isEmpty && reads.isEmpty && questions.isEmpty
+            && lateQuestions.isEmpty
+    }
+
     mutating func expire(_ now: MonotonicTime, _ error: StoreError) {
         for write in writes where write.deadline <= now { write.done(.failure(error)) }
         writes.removeAll { $0.deadline <= now }

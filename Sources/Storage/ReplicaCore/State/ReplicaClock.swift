@@ -15,6 +15,10 @@ struct ReplicaClock {
     var hasHeardLately: Bool = false
     /// The next tick may wait for the one after it. Only at a follower or an idle leader.
     var isResting: Bool = false
+    /// The last tick left the keyspace with work for the next one.
+    var hasUpkeep: Bool = false
+    /// So many ticks may pass without a round. Zero unless the replica is alone and not resting.
+    var dozeTicks: UInt16 = 0
     /// The wall time in the newest command that was stamped here. It never falls.
     private(set) var stampedMilliseconds: UInt64 = 0
 

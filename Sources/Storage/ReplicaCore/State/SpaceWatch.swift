@@ -9,6 +9,8 @@ struct SpaceWatch {
     let isAsked = Locked(false)
     /// The log keeps nothing that only an archive needs.
     var isLow = false
+    /// The disk has more room than writes can fill while the replica dozes.
+    var isAmple: Bool = false
     var shrinkAtTick: UInt64 = 0
     /// The replica takes no part in Raft until it has space. It is out of service, and no request
     /// waits in it.

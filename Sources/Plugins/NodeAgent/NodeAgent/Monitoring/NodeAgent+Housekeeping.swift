@@ -11,7 +11,7 @@ extension NodeAgent {
     /// Calls `step` once in each housekeeping interval, until the task is cancelled.
     func periodically(_ step: () async throws -> Void) async {
         let pause: UInt64 = configuration.settings.housekeepingMilliseconds
-        while (try? await Task.sleep(for: .milliseconds(pause))) != nil {
+        while await Pulse.deadlines.nextBeat(ofMilliseconds: pause) {
             await logging(step)
         }
     }

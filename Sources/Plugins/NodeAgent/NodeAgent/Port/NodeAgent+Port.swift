@@ -1,6 +1,7 @@
 import AgentCore
 public import Basics
 public import HTTP
+import Host
 import KubernetesClient
 import PodRuntime
 
@@ -68,7 +69,7 @@ extension NodeAgent {
                 }
             }
             nodeState.update { [bound = open?.server.port] in $0.kubeletPort = bound ?? 0 }
-        } while (try? await Task.sleep(for: .seconds(open == nil ? 1 : 10))) != nil
+        } while await Pulse.deadlines.nextBeat(ofMilliseconds: open == nil ? 1_000 : 10_000)
         // Stopping waits for open requests, such as a followed log, and the agent must not.
         if let server = open?.server { Task { await server.stop() } }
     }

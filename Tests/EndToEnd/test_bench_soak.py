@@ -1,0 +1,52 @@
+"""The verdicts of `tools/bench soak`, and a short run of it."""
+
+import random
+import sys
+import unittest
+
+from cluster import BENCH_ENVIRONMENT, ROOT, run
+
+sys.path.append(str(ROOT / "tools" / "benchmarks"))
+from soak_verdict import ROUNDS_MIN, Verdict, growth, judge  # noqa: E402
+
+
+class VerdictTests(unittest.TestCase):
+    def test_a_short_run_never_passes(self):
+        for count in range(ROUNDS_MIN):
+            self.assertEqual(judge([5] * count, limit=9), Verdict.NOT_KNOWN)
+        self.assertFalse(Verdict.NOT_KNOWN.passes or Verdict.GROWS.passes)
+
+    def test_what_fills_up_or_is_cut_back_is_level(self):
+        for samples in ([min(n, 9) for n in range(24)], [n % 5 for n in range(24)],
+                        [50 - n for n in range(24)], [3] * 23 + [4]):
+            self.assertEqual(judge(samples), Verdict.LEVEL, samples)
+
+    def test_a_leak_grows_even_if_it_is_rare_or_beside_a_spike(self):
+        for samples in ([n // 7 for n in range(24)], [999 if n == 12 else n for n in range(24)]):
+            self.assertEqual(judge(samples), Verdict.GROWS, samples)
+        self.assertEqual(growth([70 * n for n in range(25)]), 70)
+
+    def test_a_late_rise_is_not_known(self):
+        for samples in ([0] * 17 + [1] * 7, [0] * 21 + [1, 2, 3]):
+            self.assertEqual(judge(samples), Verdict.NOT_KNOWN, samples)
+
+    def test_a_limit_excuses_only_what_is_below_it(self):
+        self.assertEqual(judge(range(24), limit=23), Verdict.BELOW_LIMIT)
+        self.assertEqual(judge(range(24), limit=22), Verdict.GROWS)
+
+    def test_noise_neither_makes_a_leak_nor_hides_one(self):
+        for seed in range(200):
+            chance = random.Random(seed)
+            noise = [chance.randint(0, 128) for _ in range(chance.randint(18, 60))]
+            self.assertEqual(judge(noise, slack=128), Verdict.LEVEL, seed)
+            leak = [value + 70 * n for n, value in enumerate(noise)]
+            self.assertEqual(judge(leak, slack=128), Verdict.GROWS, seed)
+
+
+class RunTests(unittest.TestCase):
+    def test_three_rounds_are_measured_and_do_not_pass(self):
+        done = run([str(ROOT / "tools/bench"), "soak", "jobs", "--runtime=simulated", "--rounds=3",
+                    "--rest-seconds=0"], env=BENCH_ENVIRONMENT, check=False, timeout=600)
+        self.assertEqual(done.code, 1, done)
+        self.assertRegex(done.out, r"\| server private KiB \| [1-9].* not known \|", done)
+        self.assertIn("level: 0.", done.out)

@@ -1,0 +1,79 @@
+"""What `tools/bench soak` measures after each round. It sees only its own namespaces."""
+
+import contextlib
+import json
+import os
+import re
+from collections import Counter
+from pathlib import Path
+
+import processes
+from cluster import run
+from soak_cluster import SoakCluster
+
+# By a pattern for the gauge's name: the rise that is noise.
+SLACK: dict[str, int] = {r".* private KiB": 128, r".* threads": 1, r".* mappings": 4, r"KiB in .*": 8}
+# Likewise: the size at which Martlet cuts a file back, which few runs reach.
+LIMITS: dict[str, int] = {}
+# tools/isolated gives each run its own.
+HOST_FOLDERS: list[str] = ["/run/martlet", "/run/netns", "/var/log", "/var/lib/kubelet"]
+
+
+def look_up(table: dict[str, int], gauge: str) -> int | None:
+    return next((value for pattern, value in table.items() if re.fullmatch(pattern, gauge)), None)
+
+
+def of_processes() -> Counter[str]:
+    gauges: Counter[str] = Counter(zombies=0)
+    for process in Path("/proc").glob("[0-9]*"):
+        with contextlib.suppress(FileNotFoundError, ProcessLookupError):
+            status = dict(re.findall(r"(\w+):[ \t]+(\S+)", (process / "status").read_text()))
+            gauges["zombies" if status["State"] == "Z" else "processes"] += 1
+            words = processes.arguments(int(process.name))
+            is_martlet = len(words) > 1 and Path(words[0]).name == "martlet"
+            if "RssAnon" in status and (is_martlet or status["Name"] == "containerd"):
+                role = words[1] if is_martlet else "containerd"
+                gauges[role + " private KiB"] += int(status["RssAnon"]) + int(status["VmSwap"])
+                gauges[role + " threads"] += int(status["Threads"])
+                gauges[role + " descriptors"] += len(os.listdir(process / "fd"))
+                gauges[role + " mappings"] += (process / "maps").read_text().count("\n")
+                gauges[role + " mounts"] += (process / "mountinfo").read_text().count("\n")
+    return gauges
+
+
+def of_kernel(cluster: SoakCluster) -> dict[str, int]:
+    identity = json.loads(Path(cluster.directory, "cluster.json").read_text())["clusterID"]
+    return {"cgroups": sum(identity in folder for folder, _, _ in os.walk("/sys/fs/cgroup")),
+            "links": run(["ip", "-o", "link"]).out.count("\n"),
+            "network namespaces": run(["ip", "netns", "list-id"]).out.count("\n"),
+            "nftables words": len(run(["nft", "--stateless", "list", "ruleset"]).out.split())}
+
+
+def of_files(top: str, label: str) -> Counter[str]:
+    """Grouped by the first two levels, with N for numbers and identifiers."""
+    gauges: Counter[str] = Counter()
+    for folder, folders, files in os.walk(top):
+        folders[:] = [name for name in folders if not os.path.ismount(f"{folder}/{name}")]
+        for path in (Path(folder, name) for name in folders + files):
+            group = re.sub(r"[0-9a-f-]{8,}|\d+", "N", "/".join(path.relative_to(top).parts[:2]))
+            with contextlib.suppress(FileNotFoundError):
+                gauges[f"KiB in {label}/{group}"] += path.lstat().st_blocks // 2
+                gauges[f"files in {label}/{group}"] += 1
+    return gauges
+
+
+def measure(cluster: SoakCluster) -> Counter[str]:
+    gauges = of_processes()
+    metrics = {"API": "/metrics"}
+    if cluster.has_containers:
+        gauges.update(of_kernel(cluster))
+        metrics["node"] = "/api/v1/nodes/node-1/proxy/metrics"
+        for folder in HOST_FOLDERS:
+            gauges.update(of_files(folder, folder))
+    for name, path in metrics.items():
+        gauges[name + " metric series"] = len(re.findall(rb"(?m)^\w", cluster.read(path)))
+    for key in cluster.store("get", "--prefix", "--keys-only", "/").out.split():
+        gauges["keys in " + re.sub(r"\d+", "N", "/".join(key.split("/")[:3]))] += 1
+    gauges.update(of_files(cluster.directory, "DATA"))
+    gauges.update(of_files(str(cluster.temporary), "TMPDIR"))
+    return gauges
