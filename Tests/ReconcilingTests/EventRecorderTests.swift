@@ -52,6 +52,18 @@ struct EventRecorderTests {
         #expect(Set(others.map(\.name) + [first.name]).count == 5)
     }
 
+    @Test func aDeletedObjectIsForgottenForEverySource() {
+        var recording = Recording()
+        func counts() -> [JSON?] {
+            ["c", "d"].map { recording.events([failure("why")], from: $0)[0].json["count"] }
+        }
+        #expect(counts() == [1, 1])
+        recording.recorder.forget(ObjectReference(pod), uid: "an earlier pod of that name")
+        #expect(counts() == [2, 2])
+        recording.recorder.forget(ObjectReference(pod), uid: "u")
+        #expect(counts() == [1, 1])
+    }
+
     @Test func similarEventsAreCombinedFromTheTenth() {
         var recording = Recording()
         let events = (1...12).flatMap { recording.events([failure("\($0)")], at: $0) }

@@ -12,9 +12,18 @@ from cluster import run
 from soak_cluster import SoakCluster
 
 # By a pattern for the gauge's name: the rise that is noise.
-SLACK: dict[str, int] = {r".* private KiB": 128, r".* threads": 1, r".* mappings": 4, r"KiB in .*": 8}
+SLACK: dict[str, int] = {
+    r"containerd private KiB": 2048, r".* private KiB": 128, r".* threads": 1, r".* mappings": 4,
+    r"KiB in .*": 8}
 # Likewise: the size at which Martlet cuts a file back, which few runs reach.
-LIMITS: dict[str, int] = {}
+LIMITS: dict[str, int] = {
+    # A text log is rotated at 10 MiB, and has four older files.
+    r"KiB in DATA/.*\.log": 10 << 10, r"KiB in DATA/.*\.log\.N": 41 << 10,
+    r"files in DATA/.*\.log\.N": 4,
+    # A snapshot follows 128 MiB of log, and a third segment is open by then.
+    r"KiB in DATA/replica-N/log": 193 << 10, r"files in DATA/replica-N/log": 5,
+    # Each file is written anew once 1 MiB has been appended.
+    r"KiB in DATA/.*/last-known, the largest file": 1100}
 # tools/isolated gives each run its own.
 HOST_FOLDERS: list[str] = ["/run/martlet", "/run/netns", "/var/log", "/var/lib/kubelet"]
 
@@ -57,7 +66,12 @@ def of_files(top: str, label: str) -> Counter[str]:
         for path in (Path(folder, name) for name in folders + files):
             group = re.sub(r"[0-9a-f-]{8,}|\d+", "N", "/".join(path.relative_to(top).parts[:2]))
             with contextlib.suppress(FileNotFoundError):
-                gauges[f"KiB in {label}/{group}"] += path.lstat().st_blocks // 2
+                size = path.lstat().st_blocks // 2
+                if group.endswith("/last-known"):
+                    largest = f"KiB in {label}/{group}, the largest file"
+                    gauges[largest] = max(gauges[largest], size)
+                else:
+                    gauges[f"KiB in {label}/{group}"] += size
                 gauges[f"files in {label}/{group}"] += 1
     return gauges
 

@@ -24,10 +24,8 @@ public struct EventSource: Sendable, Hashable {
 /// Pure: what it has written it remembers, up to a limit, so nothing is read back.
 public struct EventRecorder: Sendable {
     private struct Subject: Hashable {
-        let source: EventSource
         let regarding: ObjectReference
         let uid: String
-        let kind: EventRecord.Kind
 
         func hash(into hasher: inout Hasher) {
             hasher.combine(uid)
@@ -48,7 +46,10 @@ public struct EventRecorder: Sendable {
         var last: MonotonicTime
     }
 
+    /// What one source has written about an object, in Events of one type.
     private struct Memory {
+        let source: EventSource
+        let kind: EventRecord.Kind
         var series: [Series] = []
         /// When the whole burst is available again.
         var restedAt: MonotonicTime = MonotonicTime(nanoseconds: 0)
@@ -83,8 +84,8 @@ public struct EventRecorder: Sendable {
     private static let burst: UInt64 = 25
     private static let refillMilliseconds: UInt64 = 300_000
 
-    private var known: [Subject: Memory] = [:]
-    private var older: [Subject: Memory] = [:]
+    private var known: [Subject: [Memory]] = [:]
+    private var older: [Subject: [Memory]] = [:]
     private var lastNumber: UInt64 = 0
 
     public init() {}
@@ -98,10 +99,11 @@ public struct EventRecorder: Sendable {
         var events: [Object] = []
         var positions: [String: Int] = [:]
         for record in records {
-            let subject = Subject(
-                source: source, regarding: record.regarding, uid: record.uid, kind: record.kind)
+            let subject = Subject(regarding: record.regarding, uid: record.uid)
+            var memories: [Memory] = take(subject) ?? []
+            let index: Int? = memories.firstIndex { $0.source == source && $0.kind == record.kind }
             var memory: Memory =
-                known.removeValue(forKey: subject) ?? older.removeValue(forKey: subject) ?? Memory()
+                index.map { memories.remove(at: $0) } ?? Memory(source: source, kind: record.kind)
             let series: Series = count(record, in: &memory, now, clock, &random)
             if let position: Int = series.count > 1 ? positions[series.name] : nil {
                 _ = memory.takeTurn(clock)
@@ -110,13 +112,23 @@ public struct EventRecorder: Sendable {
                 positions[series.name] = events.count
                 events.append(Self.object(record, source, series, now))
             }
-            known[subject] = memory
+            memories.append(memory)
+            known[subject] = memories
             if known.count >= Self.subjectsMax / 2 {
                 swap(&known, &older)
                 known.removeAll(keepingCapacity: true)
             }
         }
         return events
+    }
+
+    /// Drops what it remembers of an object that has been deleted.
+    public mutating func forget(_ object: ObjectReference, uid: String) {
+        _ = take(Subject(regarding: object, uid: uid))
+    }
+
+    private mutating func take(_ subject: Subject) -> [Memory]? {
+        known.removeValue(forKey: subject) ?? older.removeValue(forKey: subject)
     }
 
     private mutating func count(

@@ -33,6 +33,11 @@ public struct EventWriter: Sendable {
         if let failure { throw failure }
     }
 
+    /// Drops what it remembers of an object that has been deleted.
+    public mutating func forget(_ object: ObjectReference, uid: String) {
+        recorder.forget(object, uid: uid)
+    }
+
     private mutating func commit(_ events: ArraySlice<Object>) async -> StoreError? {
         var failure: StoreError?
         for attempt in 0..<Self.attemptsMax where !Task.isCancelled {

@@ -15,6 +15,7 @@ extension PluginHost {
             guard !interested.isEmpty, let latest: CachedObject = entry.new ?? entry.old,
                 let change: Change = entry.decoded
             else { continue }
+            if entry.new == nil { recorder.forget(ObjectReference(change.latest), uid: latest.uid) }
             let subject: String = CrashLog.subject(key: latest.key, revision: latest.revision)
             let skipOld: Set<String> = skipsAnything ? crashGuard.skippers(of: change.old) : []
             let skipNew: Set<String> = skipsAnything ? crashGuard.skippers(of: change.new) : []

@@ -40,6 +40,7 @@ package struct LoopBrake: Reconciler {
 
     private var controller: any Reconciler
     private var activities: [ObjectReference: Activity] = [:]
+    private var lastSweep: MonotonicTime = MonotonicTime(nanoseconds: 0)
 
     package init(_ controller: any Reconciler) { self.controller = controller }
 
@@ -108,6 +109,12 @@ package struct LoopBrake: Reconciler {
             uptime < known.lastWrite.advanced(milliseconds: Self.memoryMilliseconds)
         {
             return known
+        }
+        if uptime.milliseconds(since: lastSweep) >= Self.memoryMilliseconds {
+            lastSweep = uptime
+            activities = activities.filter {
+                uptime.milliseconds(since: $0.value.lastWrite) < Self.memoryMilliseconds
+            }
         }
         if activities.count >= Self.keysMax {
             activities = activities.filter { $0.value.plans >= Self.freePlans }

@@ -1,6 +1,7 @@
 public import AgentCore
 import Basics
 import CRIClient
+import Host
 import PodRuntime
 public import Streams
 
@@ -90,6 +91,7 @@ private struct TrackedExec: RuntimeChannels {
         _ = try? await withTimeout(milliseconds: 5_000) {
             try await send(ChannelMessage(ChannelID.input, nil))
         }
-        try await Task.sleep(for: .seconds(600))
+        // A cancelled `Task.sleep` would keep its memory until its time is over.
+        await Pulse.deadlines.sleep(until: .now().advanced(milliseconds: 600_000))
     }
 }

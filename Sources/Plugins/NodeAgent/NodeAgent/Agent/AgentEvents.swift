@@ -10,10 +10,15 @@ import Store
 
 /// Queues the events of the node and its pods, so that nothing waits for their commit.
 final class AgentEvents: Sendable {
+    private enum Message: Sendable {
+        case record(EventRecord)
+        case gone(ObjectReference, uid: String)
+        case stop
+    }
+
     private let store: any Store
     private let nodeName: String
-    /// Nil only wakes the reader.
-    private let mailbox = Mailbox<EventRecord?>(capacity: 4096)
+    private let mailbox: Mailbox<Message> = Mailbox(capacity: 4096)
 
     init(store: any Store, nodeName: String) {
         self.store = store
@@ -30,7 +35,11 @@ final class AgentEvents: Sendable {
             }
             record.fieldPath = "spec.\(list ?? "containers"){\(event.container)}"
         }
-        mailbox.post(record)
+        mailbox.post(.record(record))
+    }
+
+    func forget(_ pod: Object) {
+        mailbox.post(.gone(ObjectReference(pod), uid: pod.uid))
     }
 
     func warnAboutNode(_ reason: String, _ message: String) {
@@ -57,13 +66,16 @@ final class AgentEvents: Sendable {
         var writer = EventWriter(
             store: store, source: EventSource(component: "kubelet", host: nodeName))
         while !Task.isCancelled {
-            let batch: [EventRecord] = await mailbox.next().compactMap { $0 }
+            let batch: [Message] = await mailbox.next()
             guard !Task.isCancelled else { return }
-            try? await writer.write(batch)
+            var records: [EventRecord] = []
+            for case .record(let record) in batch { records.append(record) }
+            try? await writer.write(records)
+            for case .gone(let pod, let uid) in batch { writer.forget(pod, uid: uid) }
         }
     }
 
     func stop() {
-        mailbox.post(nil)
+        mailbox.post(.stop)
     }
 }

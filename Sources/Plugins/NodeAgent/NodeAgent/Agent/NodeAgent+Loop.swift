@@ -257,6 +257,7 @@ extension NodeAgent {
         state.interruptions[uid] = nil
         tokens.forget(pod: uid)
         metrics.forget(uid)
+        events.forget(pod)
         releasedPods.update { _ = $0.remove(uid) }
         if StaticPod.isStatic(pod) { mirrors.show(nil, at: pod.key) }
         knownPods.withLock { $0[uid] = nil }
