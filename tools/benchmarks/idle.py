@@ -1,4 +1,4 @@
-"""What an idle cluster costs: the CPU time and wake-ups of one node with one replica and with three,
+"""What an idle cluster costs: the CPU time and wake-ups of one node with one replica or three,
 and the bytes that one replica and one node write to disk. Nothing else may write to that disk
 meanwhile. Only Martlet's processes count, not containerd."""
 

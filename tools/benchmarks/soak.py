@@ -12,7 +12,6 @@ from collections import Counter
 from pathlib import Path
 from statistics import median
 
-import processes
 import soak_gauges
 from cluster import ROOT
 from real_record import put_block
@@ -24,7 +23,7 @@ from soak_verdict import ROUNDS_MIN, Verdict, growth, judge, thirds
 
 def run_rounds(cluster: SoakCluster, options: argparse.Namespace) -> list[Counter[str]]:
     names = (f"n{number}" for number in itertools.count(1_000_000))
-    pids = set(processes.family(cluster.process.pid))
+    pids = cluster.own_processes()
     rounds: list[Counter[str]] = []
     for number in range(1, options.rounds + 1):
         for load in [LOADS[name] for name in options.loads] * options.scale:
@@ -33,7 +32,7 @@ def run_rounds(cluster: SoakCluster, options: argparse.Namespace) -> list[Counte
         cluster.store("del", "--prefix", "/registry/events/")
         time.sleep(options.rest_seconds)
         rounds.append(soak_gauges.measure(cluster))
-        if not pids <= set(processes.family(cluster.process.pid)):
+        if not pids <= cluster.own_processes():
             sys.exit(f"a process has ended, which resets its gauges:\n{cluster.logs()}")
         if options.samples:
             options.samples.write_text(json.dumps(rounds))

@@ -6,6 +6,7 @@ import time
 from collections.abc import Callable, Iterable
 from typing import Any
 
+import processes
 from api_client import Client
 from cluster import Cluster, free_ports, wait_for
 from ingress_objects import Manifest
@@ -15,7 +16,7 @@ PATIENCE_SECONDS: int = 180
 
 class SoakCluster(Cluster):
     def __init__(self, runtime: str) -> None:
-        # The short retention lets history and the trash reach the level that takes a day by default.
+        # The short retention lets history and the trash reach the level that usually takes a day.
         super().__init__(replicas=1,
                          flags=["--runtime", runtime, "--history-retention", "10s"])
         self.has_containers: bool = runtime == "containerd"
@@ -29,6 +30,10 @@ class SoakCluster(Cluster):
         self.temporary.mkdir()
         self.client: Client | None = None
         self.asked_at: float = 0
+
+    def own_processes(self) -> set[int]:
+        assert self.process, "the cluster has not been started"
+        return set(processes.family(self.process.pid))
 
     def ask(self, method: str, path: str, body: Manifest | None = None) -> Any:
         """The decoded answer, or None for a 404. Any other failure raises."""

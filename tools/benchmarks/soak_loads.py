@@ -1,4 +1,4 @@
-"""The loads of `tools/bench soak`. Each does one operation for each new name, and removes what it made."""
+"""The loads of `tools/bench soak`. Each does one operation for each new name, and cleans up."""
 
 import base64
 import dataclasses
@@ -59,7 +59,8 @@ def rollouts(cluster: SoakCluster, names: list[str]) -> None:
                     and status["replicas"] == status["updatedReplicas"] == status["readyReplicas"])
 
     for name in names:
-        cluster.ask("PATCH", path, {"spec": {"template": {"metadata": {"labels": {"build": name}}}}})
+        template = {"metadata": {"labels": {"build": name}}}
+        cluster.ask("PATCH", path, {"spec": {"template": template}})
         cluster.await_status([path], is_complete)
 
 
@@ -172,7 +173,8 @@ def claims(cluster: SoakCluster, names: list[str]) -> None:
             for name in names]
     pods = [cluster.create(PODS, name, spec=pod_spec(
         "echo row >/data/rows", mounts, restartPolicy="Never",
-        volumes=[{"name": "data", "persistentVolumeClaim": {"claimName": name}}])) for name in names]
+        volumes=[{"name": "data", "persistentVolumeClaim": {"claimName": name}}]))
+        for name in names]
     cluster.await_status(pods, lambda status: status["phase"] == "Succeeded")
     cluster.remove(pods + made)
 
@@ -180,7 +182,8 @@ def claims(cluster: SoakCluster, names: list[str]) -> None:
 def images(cluster: SoakCluster, names: list[str]) -> None:
     """Each build replaces the previous one under the same tag."""
     for name in names:
-        path = Image({name: os.urandom(1 << 20)}).save(cluster.folder / "app.tar", "soak.test/app:dev")
+        image = Image({name: os.urandom(1 << 20)})
+        path = image.save(cluster.folder / "app.tar", "soak.test/app:dev")
         run([MARTLET, "image", "import", path, "--data-dir", cluster.directory])
 
 

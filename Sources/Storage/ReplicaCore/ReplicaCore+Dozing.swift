@@ -2,8 +2,8 @@ import Basics
 import Keyspace
 import Raft
 
-/// A cluster's only member sends no heartbeats and awaits none. While nothing is under way, it sleeps
-/// through its ticks until a lease needs it, and makes up for them before it takes the next input.
+/// A cluster's only member sends no heartbeats and awaits none. While nothing is under way, it
+/// sleeps through its ticks until a lease needs it, and makes up for them before the next input.
 extension ReplicaCore {
     private static let dozeMillisecondsMax: UInt64 = 1_000
 

@@ -347,7 +347,9 @@ public final class ReplicaCore {
             || cluster.members.allSatisfy {
                 $0.id == memberID || announcements.heard[$0.id]?.contains(.readsDeltas) == true
             }
-        do throws(KeyspaceError) { return try keyspace.packStep(allowsDeltas: allowsDeltas) } catch {
+        do throws(KeyspaceError) {
+            return try keyspace.packStep(allowsDeltas: allowsDeltas)
+        } catch {
             throw ReplicaFailure(error)
         }
     }

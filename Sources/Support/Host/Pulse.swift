@@ -3,7 +3,7 @@ import Glibc
 
 /// A thread that keeps time for many tasks, so that they share its wake-ups.
 ///
-/// Periodic work falls due at multiples of its period. Short work can also run on the thread itself,
+/// Periodic work falls due at multiples of its period. Short work can run on the thread itself,
 /// and then wakes no other. See docs/internals/decisions/0026-shared-wake-ups.md.
 @safe package final class Pulse: TaskExecutor, @unchecked Sendable {
     // Sendable because `mutex` guards `alarms` and `sleepEnd`.
@@ -132,7 +132,11 @@ import Glibc
         schedule(at: .now()) { unsafe unowned.runSynchronously(on: self.asUnownedTaskExecutor()) }
     }
 
+    /// For assertions only. It cannot tell which thread holds the mutex.
+    private var isLocked: Bool { unsafe pthread_mutex_trylock(mutex) == EBUSY }
+
     private func countDue(by time: MonotonicTime) -> Int {
+        assertOwner(isLocked)
         var (low, high): (Int, Int) = (0, alarms.count)
         while low < high {
             let middle: Int = (low + high) / 2

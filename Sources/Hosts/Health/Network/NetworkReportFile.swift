@@ -64,7 +64,7 @@ package struct NetworkReportFile: Sendable {
                 return isCurrent(descriptor) ? .absent : read()
             }
             let status: String = Files.kernelText("/proc/\(lock.l_pid)/status") ?? ""
-            if status.split(separator: "\n").contains("State:\tT (stopped)") {
+            if status.split(separator: "\n", maxSplits: 4).contains("State:\tT (stopped)") {
                 return .failing("is stopped by a signal")
             }
             let report: NetworkReport = try JoinCoding.decode(try Files.read(path))
