@@ -41,7 +41,7 @@ enum ReplicaStart {
     static func logCatchUps(of replica: Replica, name: String, log: Logger) async {
         var progressLog = ProgressLog(name: name, log: log)
         var wasBehind: Bool = true
-        while (try? await Task.sleep(for: .seconds(1))) != nil {
+        await Pulse.polls.run(everyMilliseconds: 1_000) {
             // A new member is in service once it has its snapshot, with the log still to come.
             if wasBehind { await replica.reporter.measureCatchUp() }
             progressLog.note(replica.reporter.progress)
