@@ -13,6 +13,7 @@ SHIM = r"""
 #include <time.h>
 #include <unistd.h>
 static long moved(void) {
+    if (FIXED_SECONDS) return FIXED_SECONDS;
     char text[32] = {0};
     const char *path = getenv("CLOCK_FILE");
     int file = path ? open(path, O_RDONLY | O_CLOEXEC) : -1;
@@ -22,13 +23,15 @@ static long moved(void) {
     return count > 0 ? atol(text) : 0;
 }
 int clock_gettime(clockid_t clock, struct timespec *time) {
-    int (*real)(clockid_t, struct timespec *) = dlsym(RTLD_NEXT, "clock_gettime");
+    static int (*_Atomic real)(clockid_t, struct timespec *);
+    if (!real) real = dlsym(RTLD_NEXT, "clock_gettime");
     int result = real(clock, time);
     if (clock == CLOCK_REALTIME) time->tv_sec += moved();
     return result;
 }
 int gettimeofday(struct timeval *restrict time, void *restrict zone) {
-    int (*real)(struct timeval *, void *) = dlsym(RTLD_NEXT, "gettimeofday");
+    static int (*_Atomic real)(struct timeval *, void *);
+    if (!real) real = dlsym(RTLD_NEXT, "gettimeofday");
     int result = real(time, zone);
     time->tv_sec += moved();
     return result;
@@ -47,8 +50,10 @@ int sem_timedwait(sem_t *restrict semaphore, const struct timespec *restrict end
 """
 
 
-def clock_library(folder):
-    """Builds the library in that folder, and returns its path for LD_PRELOAD."""
+def clock_library(folder, fixed_seconds=0):
+    """Builds the library in that folder, and returns its path for LD_PRELOAD. With
+    `fixed_seconds` it reads no file, and so adds no system call to a program that is measured."""
     path = f"{folder}/shim.so"
-    run(["cc", "-shared", "-fPIC", "-o", path, "-x", "c", "-", "-ldl"], input=SHIM)
+    run(["cc", "-shared", "-fPIC", f"-DFIXED_SECONDS={fixed_seconds}", "-o", path, "-x", "c", "-",
+         "-ldl"], input=SHIM)
     return path

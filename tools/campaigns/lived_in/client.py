@@ -19,9 +19,10 @@ USER, PASSWORD = "customer", "lived-in"
 HOLDERS = ("holder-1", "holder-2", "holder-3")
 
 
-def post(address: str, name: str, path: str, fields: Json, password: str) -> tuple[int, bytes]:
+def post(address: str, name: str, path: str, fields: Json, password: str,
+         timeout: float = 20) -> tuple[int, bytes]:
     login = base64.b64encode(f"{USER}:{password}".encode()).decode()
-    with closing(http.client.HTTPConnection(address, timeout=20)) as connection:
+    with closing(http.client.HTTPConnection(address, timeout=timeout)) as connection:
         connection.request("POST", path, json.dumps(fields).encode(),
                            {"Host": f"{name}.test", "Authorization": f"Basic {login}"})
         response = connection.getresponse()
@@ -38,11 +39,16 @@ class Client:
         self.numbers, self.turns = itertools.count(1), itertools.count()
         self.uploads = 0
 
-    def request(self, name: str, path: str, fields: Json, password: str) -> tuple[int, bytes]:
+    def address(self, name: str) -> str:
+        """Where the next request for that application goes."""
         addresses = self.addresses()
         require(addresses, "no host runs")
+        return addresses[next(self.turns) % len(addresses)]
+
+    def request(self, name: str, path: str, fields: Json, password: str,
+                timeout: float = 20) -> tuple[int, bytes]:
         try:
-            return post(addresses[next(self.turns) % len(addresses)], name, path, fields, password)
+            return post(self.address(name), name, path, fields, password, timeout)
         except (OSError, http.client.HTTPException) as error:
             raise NotYet(f"{name}.test{path} does not answer: {error!r}") from None
 

@@ -129,6 +129,11 @@ class LivedIn:
 
     def install(self) -> None:
         """Installs the applications, and returns when they serve."""
+        self.deploy()
+        self.fill()
+
+    def deploy(self) -> None:
+        """Creates the applications' objects."""
         for host in self.nodes:
             self.import_image(host)
         apply = "kubectl apply --validate=false -f -"
@@ -140,6 +145,9 @@ class LivedIn:
         self.must("administrator", apply, parts.platform())
         self.must("editor", f"helm install web {shlex.quote(str(parts.CHART))} -f -",
                   json.dumps(parts.values()))
+
+    def fill(self) -> None:
+        """Gives the applications their first data."""
         self.site.until("the shop takes no files", partial(self.client.upload, FILES))
         self.site.until("the operator makes no key", self.client.note_keyring)
         self.site.until("the shop takes no transfer", self.client.transfer)
@@ -152,7 +160,10 @@ class LivedIn:
         self.password_file.write_text(PASSWORD)
         self.server.must(f"martlet config set backup-password-file {self.password_file}")
         self.server.must(f"martlet config set backup-repository {self.repository}")
+        self.await_backup()
 
+    def await_backup(self) -> None:
+        """Returns when the repository has a backup, and none is being written."""
         def martlet(line: str, check: bool = False) -> object:
             return self.server.run("martlet", *line.split(), check=check)
 
@@ -186,8 +197,11 @@ class LivedIn:
         self.site.until("the operator does not start", lambda: require(
             self.client.request("keeper", "/report", {}, PASSWORD)[0] in (200, 500)))
 
-    def age(self) -> None:
-        """Adds deletions, a compaction, a day's renewals of each Lease, and a weekend's stop."""
+    def compact(self) -> None:
+        self.server.must(f"martlet store compact {self.revision()} --data-dir /var/lib/martlet")
+
+    def age(self, hours: int = 24) -> None:
+        """Adds deletions, a compaction, hours of renewals of each Lease, and a weekend's stop."""
         notes = json.dumps({"apiVersion": "v1", "kind": "List", "items": [
             {"apiVersion": "v1", "kind": "ConfigMap", "metadata": {"name": f"note-{number}"}}
             for number in range(50)]})
@@ -199,12 +213,12 @@ class LivedIn:
             self.site.until("the operator renews no key", self.client.renew_key)
 
         work("thursday")
-        self.server.must(f"martlet store compact {self.revision()} --data-dir /var/lib/martlet")
+        self.compact()
         work("friday")
         # Each turn stands for half an hour of renewals, ten seconds apart.
         renew = partial(self.client.ask, path="/renew", times=180)
         with ThreadPoolExecutor() as pool:
-            for _ in range(48):
+            for _ in range(2 * hours):
                 self.site.until("a Lease is not renewed", lambda: list(pool.map(renew, HOLDERS)))
         self.stop_for(3)
         self.settle()
@@ -282,6 +296,20 @@ class LivedIn:
         return "\n".join(lines)
 
 
+def dismantle(site: Site) -> None:
+    """Ends all that runs on the hosts, and removes their disks and their switch."""
+    for host in site.lan.machines:
+        if host.process and host.process.poll() is None:
+            # Ctrl-C also ends the holder of the namespaces, but the service is still in them.
+            host.pid = host.process.pid
+        host.power_off()
+        host.holder.kill()
+        host.holder.wait()
+        run(["umount", "--lazy", str(host.data.parent)])
+    run(["ip", "link", "delete", "switch"])
+    shutil.rmtree(site.lan.folder)
+
+
 @contextmanager
 def lived_in(hosts: int = 1, is_aged: bool = False, patience: float = 120,
              is_verbose: bool = False, program: str | None = None) -> Iterator[LivedIn]:
@@ -310,13 +338,4 @@ def lived_in(hosts: int = 1, is_aged: bool = False, patience: float = 120,
         error.add_note("\n".join([cluster.logs(), *([] if is_verbose else site.journal)]))
         raise
     finally:
-        for host in site.lan.machines:
-            if host.process and host.process.poll() is None:
-                # Ctrl-C also ends the holder of the namespaces, but the service is still in them.
-                host.pid = host.process.pid
-            host.power_off()
-            host.holder.kill()
-            host.holder.wait()
-            run(["umount", "--lazy", str(host.data.parent)])
-        run(["ip", "link", "delete", "switch"])
-        shutil.rmtree(site.lan.folder)
+        dismantle(site)
