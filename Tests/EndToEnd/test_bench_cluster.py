@@ -45,8 +45,8 @@ class FigureTests(unittest.TestCase):
             rest = at_rest([Sample(
                 now, {pid: process(str(pid), now - start, 1)
                       for pid, (start, end) in enumerate(lives) if start <= now <= end},
-                3 * now + sum(max(0, min(now, end) - start) for start, end in lives), 3 * now, [], 0)
-                for now in range(0, 101, 10)])
+                3 * now + sum(max(0, min(now, end) - start) for start, end in lives),
+                3 * now, [], 0) for now in range(0, 101, 10)])
             shares = [cost.core_percent for cost in rest.shares.values()]
             self.assertAlmostEqual(sum(shares), sum(end - start for start, end in lives), msg=seed)
             self.assertAlmostEqual(rest.shares["0"].core_percent, 100, msg=seed)

@@ -44,7 +44,7 @@ def subject(side: str) -> Iterator[Subject]:
 
 def warm_page_cache() -> None:
     for name in MARTLET, KUBECTL, parts.HELM, "containerd", "ctr", "runc", *PROGRAMS.values():
-        if path := shutil.which(name):
+        if path := shutil.which(str(name)):
             Path(path).read_bytes()
 
 

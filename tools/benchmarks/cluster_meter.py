@@ -60,7 +60,8 @@ class Meter:
     def sample(self) -> Sample:
         return Sample(
             time.monotonic(), read_processes(members(self.host) - members(self.pods)),
-            cpu_seconds(self.host), cpu_seconds(self.pods), self.in_pods(), written_bytes(self.disk))
+            cpu_seconds(self.host), cpu_seconds(self.pods), self.in_pods(),
+            written_bytes(self.disk))
 
     def watch(self, minutes: int) -> list[Sample]:
         """Writes the disk's cache back before the first sample, the last, and every period."""

@@ -13,7 +13,7 @@ import time
 from collections.abc import Sequence
 from pathlib import Path
 
-import yaml
+import yaml  # type: ignore[import-untyped]
 
 from campaigns.drills.ledger import Finding
 from campaigns.drills.site import Host, Site, require
