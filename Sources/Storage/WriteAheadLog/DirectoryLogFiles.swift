@@ -182,8 +182,8 @@ private final class DiskFile: LogFile {
         blank = (blank.isEmpty ? now : blank.lowerBound)..<size
     }
 
-    func reuse() throws(LogError) {
-        blank = 0..<(try size())
+    func reuse(from offset: UInt64) throws(LogError) {
+        blank = offset..<max(offset, try size())
     }
 
     func truncate(_ size: UInt64) throws(LogError) {

@@ -35,8 +35,12 @@ public protocol LogFile: AnyObject {
     /// Makes what was written survive a power cut; on failure the file is not to be trusted.
     func sync() throws(LogError)
     func close()
+    /// Nothing from this offset on is wanted, so later writes may put zeros there.
+    func reuse(from offset: UInt64) throws(LogError)
 }
 
 extension LogFile {
-    public func reuse() throws(LogError) {}
+    public func reuse() throws(LogError) { try reuse(from: 0) }
+    /// Does nothing: only a file on a disk gains from zeros.
+    public func reuse(from offset: UInt64) throws(LogError) {}
 }

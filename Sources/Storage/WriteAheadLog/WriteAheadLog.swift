@@ -114,6 +114,7 @@ public final class WriteAheadLog {
             try file.sync()
             try files.syncDirectory()
             durable = newest.usedBytes
+            try file.reuse(from: newest.usedBytes)
         }
     }
 
