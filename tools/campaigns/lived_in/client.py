@@ -52,9 +52,9 @@ class Client:
         except (OSError, http.client.HTTPException) as error:
             raise NotYet(f"{name}.test{path} does not answer: {error!r}") from None
 
-    def ask(self, application: str, path: str, **fields: object) -> Any:
+    def ask(self, application: str, path: str, *, timeout: float = 20, **fields: object) -> Any:
         """The application's answer. Raises NotYet unless its status is 200."""
-        status, body = self.request(application, path, fields, PASSWORD)
+        status, body = self.request(application, path, fields, PASSWORD, timeout)
         require(status == 200, f"{application}.test{path} answers {status}"
                 f" {body[:200].decode(errors='replace').strip()}")
         return json.loads(body)

@@ -215,8 +215,9 @@ class LivedIn:
         work("thursday")
         self.compact()
         work("friday")
-        # Each turn stands for half an hour of renewals, ten seconds apart.
-        renew = partial(self.client.ask, path="/renew", times=180)
+        # Each turn stands for half an hour of renewals, ten seconds apart. A turn that was given up
+        # would go on in the pod, and make the next one later still.
+        renew = partial(self.client.ask, path="/renew", times=180, timeout=self.site.patience)
         with ThreadPoolExecutor() as pool:
             for _ in range(2 * hours):
                 self.site.until("a Lease is not renewed", lambda: list(pool.map(renew, HOLDERS)))
