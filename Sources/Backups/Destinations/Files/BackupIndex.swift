@@ -13,6 +13,8 @@ package struct BackupIndex {
     /// By path: the last error and when to read again, lest a damaged file be read in a loop.
     private static let failures: Locked<[String: (error: any Error, retry: MonotonicTime)]> =
         Locked([:])
+    /// A server looks at the list of each backup three times in five seconds.
+    private static let lists: DecodedFiles<BackupContents> = DecodedFiles(bytesMax: 512 << 10)
 
     private let folder: String
 
@@ -23,7 +25,7 @@ package struct BackupIndex {
         let reader = try BackupReader(path)
         let header: BackupFile.Header = reader.header
         guard header.listsClaims else { return BackupReport(header: header, contents: nil) }
-        if let known: BackupContents = try? JoinCoding.decode(Files.load(file(header))) {
+        if let known: BackupContents = try? Self.lists.value(at: file(header)) {
             return BackupReport(header: header, contents: known)
         }
         if let failure = Self.failures.withLock({ $0[path] }), .now() < failure.retry {
@@ -84,7 +86,7 @@ package struct BackupIndex {
     }
 
     package func contents(uploadedAs name: BackupName) throws -> BackupContents {
-        try JoinCoding.decode(Files.load("\(remoteFolder)/\(name.text)"))
+        try Self.lists.value(at: "\(remoteFolder)/\(name.text)")
     }
 
     func forgetUploads(allBut names: [String]) throws {
