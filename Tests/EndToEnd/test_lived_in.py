@@ -101,7 +101,7 @@ class Model(Client):
         """Loses a whole transaction, so that the sums still agree."""
         self.book(self.rows.pop(index), -1)
 
-    def request(self, name, path, fields, password):
+    def request(self, name, path, fields, password, timeout=20):
         answer = None
         match name, path:
             case _, "/transfer":
