@@ -19,9 +19,10 @@ USER, PASSWORD = "customer", "lived-in"
 HOLDERS = ("holder-1", "holder-2", "holder-3")
 
 
-def post(address: str, name: str, path: str, fields: Json, password: str) -> tuple[int, bytes]:
+def post(address: str, name: str, path: str, fields: Json, password: str,
+         timeout: float = 20) -> tuple[int, bytes]:
     login = base64.b64encode(f"{USER}:{password}".encode()).decode()
-    with closing(http.client.HTTPConnection(address, timeout=20)) as connection:
+    with closing(http.client.HTTPConnection(address, timeout=timeout)) as connection:
         connection.request("POST", path, json.dumps(fields).encode(),
                            {"Host": f"{name}.test", "Authorization": f"Basic {login}"})
         response = connection.getresponse()
@@ -38,17 +39,22 @@ class Client:
         self.numbers, self.turns = itertools.count(1), itertools.count()
         self.uploads = 0
 
-    def request(self, name: str, path: str, fields: Json, password: str) -> tuple[int, bytes]:
+    def address(self, name: str) -> str:
+        """Where the next request for that application goes."""
         addresses = self.addresses()
         require(addresses, "no host runs")
+        return addresses[next(self.turns) % len(addresses)]
+
+    def request(self, name: str, path: str, fields: Json, password: str,
+                timeout: float = 20) -> tuple[int, bytes]:
         try:
-            return post(addresses[next(self.turns) % len(addresses)], name, path, fields, password)
+            return post(self.address(name), name, path, fields, password, timeout)
         except (OSError, http.client.HTTPException) as error:
             raise NotYet(f"{name}.test{path} does not answer: {error!r}") from None
 
-    def ask(self, application: str, path: str, **fields: object) -> Any:
+    def ask(self, application: str, path: str, *, timeout: float = 20, **fields: object) -> Any:
         """The application's answer. Raises NotYet unless its status is 200."""
-        status, body = self.request(application, path, fields, PASSWORD)
+        status, body = self.request(application, path, fields, PASSWORD, timeout)
         require(status == 200, f"{application}.test{path} answers {status}"
                 f" {body[:200].decode(errors='replace').strip()}")
         return json.loads(body)
