@@ -2,6 +2,7 @@
 
 import json
 import os
+import pathlib
 import shutil
 import signal
 import statistics
@@ -14,6 +15,14 @@ from cluster import Cluster, wait_for
 
 # Measures failover gaps.
 RUN_ALONE = True
+
+
+def is_stopped(pid):
+    try:
+        return all("State:\tT" in (task / "status").read_text()
+                   for task in pathlib.Path(f"/proc/{pid}/task").iterdir())
+    except (FileNotFoundError, ProcessLookupError):
+        return False
 
 
 class Writer:
@@ -129,6 +138,8 @@ class KillTests(unittest.TestCase):
             pids = [self.cluster.process.pid] + self.cluster.pids()
             for pid in pids:
                 os.kill(pid, signal.SIGSTOP)
+            # Threads go on until the one that takes the signal gets a core.
+            wait_for("every thread has stopped", lambda: all(map(is_stopped, pids)))
             image = os.path.join(self.cluster.scratch, "image")
             shutil.copytree(self.cluster.directory, image)
             acknowledged = list(writer.acknowledged)
