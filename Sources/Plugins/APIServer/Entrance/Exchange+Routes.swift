@@ -26,7 +26,7 @@ extension Exchange {
     func waitForResponse(of route: PortRoute) async {
         skipResourceStages()
         if request.head.peer != nil, request.head.method == "GET" { monitorCredential() }
-        await withTaskExecutorPreference(offLoop()) { await route.serve(request, user, writer()) }
+        await offLoop { await route.serve(request, user, writer()) }
         status = usedWriter?.status ?? 500
     }
 }

@@ -71,7 +71,7 @@ extension Representer {
         var stored: [StoredItem] = []
         for index in indexes { stored.append(try items[index].stored(as: kind)) }
         // The first conversion also builds the schemas.
-        let values: [Bytes] = try await withTaskExecutorPreference(offLoop()) {
+        let values: [Bytes] = try await offLoop {
             [stored] () async throws(APIError) in
             var values: [Bytes] = stored.map { custom.relabeled($0.stored) ?? [] }
             let rest: [Int] = values.indices.filter { values[$0].isEmpty }

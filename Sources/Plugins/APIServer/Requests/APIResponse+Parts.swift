@@ -12,7 +12,7 @@ extension APIResponse {
     func stream(to writer: HTTPResponseWriter) async throws(APIError) {
         if isOnePiece { return send(to: writer) }
         // A list copies its pieces on the core that encrypts them, and leaves for each batch.
-        try await withTaskExecutorPreference(offLoop(if: isCompressed || remainder == nil)) {
+        try await offLoop(if: isCompressed || remainder == nil) {
             () async throws(APIError) in
             try await sendInParts(to: writer)
         }

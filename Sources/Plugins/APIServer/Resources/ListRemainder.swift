@@ -17,9 +17,7 @@ struct ListRemainder: Sendable {
 
     private var wanted: Representation { cursor.representer.wanted }
 
-    /// The start of a list. A short list is complete. Without `@concurrent`, an optimized build
-    /// stays on the event loop although the caller prefers another executor.
-    @concurrent
+    /// The start of a list. A short list is complete.
     static func response(_ cursor: ListCursor, metadata: JSON) async throws(APIError) -> APIResponse
     {
         var rest = ListRemainder(cursor)
@@ -69,7 +67,7 @@ struct ListRemainder: Sendable {
                 if offset == 0 { elements.removeLast() }
             } else if !cursor.isAtEnd {
                 if takeCachedElements() { continue }
-                try await withTaskExecutorPreference(offLoop(if: cursor.isLong)) {
+                try await offLoop(if: cursor.isLong) {
                     () async throws(APIError) in try await encodeBatch()
                 }
             } else {

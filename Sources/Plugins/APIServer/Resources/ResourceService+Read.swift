@@ -16,7 +16,7 @@ extension ResourceService {
     }
 
     func respond(_ cursor: ListCursor, metadata: JSON) async throws(APIError) -> APIResponse {
-        try await withTaskExecutorPreference(offLoop(if: cursor.isLong)) {
+        try await offLoop(if: cursor.isLong) {
             () async throws(APIError) in
             try await ListRemainder.response(cursor, metadata: metadata)
         }
@@ -88,7 +88,7 @@ extension ResourceService {
         _ cursor: inout ListCursor, limit: Int64, at revision: Int64
     ) async throws(APIError) -> Page {
         guard limit > 0 else { return Page(revision: revision) }
-        let last: Bytes? = try await withTaskExecutorPreference(offLoop(if: cursor.isLong)) {
+        let last: Bytes? = try await offLoop(if: cursor.isLong) {
             () async throws(APIError) in try await cursor.shorten(to: Int(limit))
         }
         guard let last else { return Page(revision: revision) }
@@ -134,8 +134,8 @@ extension ResourceService {
             selection.isEverything
             ? cache.followedCount(selector.kind, namespace: selector.namespace) : nil
         do throws(StoreError) {
-            let list: CachedList = try await withTaskExecutorPreference(
-                offLoop(if: !selection.isIndexed && count ?? .max > 256)
+            let list: CachedList = try await offLoop(
+                if: !selection.isIndexed && count ?? .max > 256
             ) { () async throws(StoreError) in
                 try await cache.list(selector, options.version == nil ? .current : .local)
             }

@@ -29,7 +29,7 @@ extension ResourceService {
             selection: selection, representer: initial.representer, output: output,
             backlog: context.backlog)
         do {
-            try await withTaskExecutorPreference(offLoop(if: initial.isLong)) {
+            try await offLoop(if: initial.isLong) {
                 try await session.sendInitial(&initial)
                 try await session.flush()
             }
@@ -115,7 +115,7 @@ extension ResourceService {
                         ? .tooOld(asked: start, oldest: error.compactRevision) : APIError(error))
             }
             let bytes: Int = batch.events.reduce(0) { $0 + (($1.new ?? $1.old)?.valueBytes ?? 0) }
-            try await withTaskExecutorPreference(offLoop(if: bytes > 256 << 10)) {
+            try await offLoop(if: bytes > 256 << 10) {
                 for event in batch.events { try await session.send(event) }
                 try await session.flush()
             }

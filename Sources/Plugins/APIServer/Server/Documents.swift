@@ -84,7 +84,7 @@ final class Documents: Sendable {
         }
         if let known { return known }
         let builder: Builder = request.path.hasPrefix("/openapi/") ? openAPI : discovery
-        let made: PublishedDocument? = await withTaskExecutorPreference(offLoop()) {
+        let made: PublishedDocument? = await offLoop {
             await builder.document(request, with: external)
         }
         guard let made, made.body.count <= Self.finishedBytesMax / 4 else { return made }

@@ -33,7 +33,7 @@ extension Exchange {
         let isOwnWrite: Bool =
             request.head.method != "GET" && (info.isHistoryCall || info.path == AccessGrant.path)
         if !isBrief { prepareForHandler(endsWithCredential: !isOwnWrite) }
-        response = try await withTaskExecutorPreference(offLoop(if: !isBrief)) {
+        response = try await offLoop(if: !isBrief) {
             () async throws(APIError) -> APIResponse? in
             if let api {
                 guard deadline?.claim() != false else { throw RequestDeadline.error }
@@ -73,7 +73,7 @@ extension Exchange {
     }
 
     func waitForKind() async throws(APIError) {
-        let kind: ResourceKind = try await withTaskExecutorPreference(offLoop()) {
+        let kind: ResourceKind = try await offLoop {
             () async throws(APIError) in try await server.resolve(info, known: target?.kind)
         }
         if kind !== target?.kind {
@@ -119,7 +119,7 @@ extension Exchange {
         if target.isBrief, request.body.count <= Self.briefBodyBytesMax {
             response = try await server.service.handle(context, writer)
         } else {
-            response = try await withTaskExecutorPreference(offLoop()) {
+            response = try await offLoop {
                 () async throws(APIError) in try await server.service.handle(context, writer)
             }
         }

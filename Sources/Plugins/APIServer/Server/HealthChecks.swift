@@ -24,7 +24,7 @@ struct HealthChecks: Sendable {
         let excluded = query.all("exclude")
         var checks = [Check(name: "ping", failure: nil), Check(name: "log", failure: logFailure())]
         if only.map({ $0 == "etcd" }) ?? !excluded.contains("etcd") {
-            let failure: String? = await withTaskExecutorPreference(offLoop()) {
+            let failure: String? = await offLoop {
                 await storeFailure(endpoint)
             }
             checks.append(Check(name: "etcd", failure: failure))

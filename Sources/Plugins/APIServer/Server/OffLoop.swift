@@ -1,9 +1,16 @@
 import Objects
 
-/// Requests start on their event loop. Long work prefers this executor, where it holds up no other
-/// connection. Nil keeps the current one.
-func offLoop(if isLong: Bool = true) -> (any TaskExecutor)? {
-    isLong ? globalConcurrentExecutor : nil
+/// Requests start on their event loop. This runs long work where it holds up no other connection.
+func offLoop<Value, Failure: Error>(
+    if isLong: Bool = true, _ work: () async throws(Failure) -> Value
+) async throws(Failure) -> Value {
+    guard isLong else { return try await work() }
+    return try await withTaskExecutorPreference(globalConcurrentExecutor) {
+        () async throws(Failure) -> Value in
+        // Swift 6.3's optimizer drops the change of executor unless a synchronous call follows it.
+        _ = Task.isCancelled
+        return try await work()
+    }
 }
 
 extension RequestInfo {
