@@ -83,6 +83,19 @@ class ImportedImages(PodTools, unittest.TestCase):
         self.assertIn("cannot import", done.err)
         self.assertEqual(self.note("kept", "kept:1"), "good")
 
+    def test_an_import_repairs_a_damaged_layer_and_its_links(self):
+        image = Image({"/data": random.Random(1).randbytes(9 << 20)})
+        self.load(image, "damaged:1")
+        blob = self.data / "imported-images/blobs" / digest(image.layers[-1]).replace(":", "/")
+        for offset in 5 << 20, blob.stat().st_size:
+            with blob.open("r+b") as file:
+                file.seek(offset)
+                file.write(b"damage")
+            self.load(image, "damaged:1")
+            self.assertEqual((digest(blob.read_bytes()), blob.stat().st_nlink),
+                             (digest(image.layers[-1]), 2))
+        self.image("remove", "damaged:1")
+
     def test_a_linked_layer_is_read_and_removed_as_a_copied_one_is(self):
         for name, size, links in ("copied", 7 << 20, 1), ("linked", 9 << 20, 2):
             content = random.Random(size).randbytes(size)

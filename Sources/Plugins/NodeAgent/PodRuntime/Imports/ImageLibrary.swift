@@ -59,8 +59,11 @@ package struct ImageLibrary: Sendable {
             let images: [ImportedImage] = try unpacked.images(extraName: extraName)
             for digest in Set(images.flatMap(\.blobs)) {
                 let target: String = try path + "/" + ImportedImage.path(ofBlob: digest)
-                if try Files.isPresent(target) { continue }
-                try Self.moveSynced(unpacked.verified(digest), to: target)
+                if try Files.isPresent(target) {
+                    try unpacked.repair(target, of: digest)
+                } else {
+                    try Self.moveSynced(unpacked.verified(digest), to: target)
+                }
             }
             try Files.sync(directory: blobFolder)
             return images

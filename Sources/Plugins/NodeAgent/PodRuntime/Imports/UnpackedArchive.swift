@@ -51,6 +51,33 @@ final class UnpackedArchive {
         return path
     }
 
+    /// Repairs a stored copy of a blob if it differs from the archive's, and that one is sound.
+    /// It writes in place, because the nodes' runtimes may have hard links to the copy.
+    func repair(_ copy: String, of digest: String) throws {
+        guard let own: String = try blob(digest), try !Self.haveSameContent(own, copy),
+            (try? verified(digest)) != nil
+        else { return }
+        try HostProgram.output(
+            "dd", ["if=" + own, "of=" + copy, "bs=1M", "conv=fsync"],
+            within: HostProgram.bulkDeadline)
+    }
+
+    private static func haveSameContent(_ one: String, _ other: String) throws -> Bool {
+        let paths: [String] = [one, other]
+        let files: [Int32] = paths.map { unsafe open($0, O_RDONLY | O_CLOEXEC) }
+        defer { for file in files where file >= 0 { close(file) } }
+        var left = Bytes(repeating: 0, count: 1 << 16)
+        var right: Bytes = left
+        while true {
+            let count: Int = unsafe read(files[0], &left, left.count)
+            guard count >= 0 else { throw Files.failure("cannot read", one) }
+            guard unsafe read(files[1], &right, right.count) == count,
+                unsafe memcmp(left, right, count) == 0
+            else { return false }
+            if count == 0 { return true }
+        }
+    }
+
     private func blob(_ digest: String) throws -> String? {
         try hashed[digest] ?? file(ImportedImage.path(ofBlob: digest))
     }
