@@ -103,7 +103,11 @@ package struct ClusterLayout: Sendable, Hashable {
     }
 
     package var storeEndpoints: [String] {
-        activeReplicas.flatMap { $0.clientURLs.isEmpty ? [url(of: $0)] : $0.clientURLs }
+        activeReplicas.flatMap { storeEndpoints(of: $0) }
+    }
+
+    package func storeEndpoints(of replica: Replica) -> [String] {
+        replica.clientURLs.isEmpty ? [url(of: replica)] : replica.clientURLs
     }
 
     private func url(of replica: Replica) -> String {

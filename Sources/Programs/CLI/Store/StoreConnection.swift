@@ -63,16 +63,19 @@ struct StoreConnection {
     /// What to call one of `endpoints`. Only a data directory lists them by replica.
     func name(at index: Int) -> String {
         let endpoint: GRPCChannel.Endpoint = endpoints[index]
-        guard directory == nil else { return "replica-\(index + 1)" }
+        if index < replicaNumbers.count { return "replica-\(replicaNumbers[index])" }
         return endpoint.unixPath ?? "\(endpoint.host):\(endpoint.port)"
     }
     private let token: String?
+    /// The replica behind each of `endpoints`. Removed replicas leave gaps in these numbers.
+    private let replicaNumbers: [Int]
 
     /// - Parameter owner: replaces the certificate that the options name.
     init(_ options: StoreConnectionOptions, owner: TLSClientOptions? = nil)
         async throws(CommandError)
     {
-        let external = try Self.external(options)
+        let (external, numbers) = try Self.external(options)
+        replicaNumbers = numbers
         directory = options.directory
         endpoints = try external.addresses()
         guard !endpoints.isEmpty else { throw CommandError("--endpoints is empty") }
@@ -102,19 +105,26 @@ struct StoreConnection {
 
     private static func external(
         _ options: StoreConnectionOptions
-    ) throws(CommandError) -> ExternalStore {
+    ) throws(CommandError) -> (store: ExternalStore, replicaNumbers: [Int]) {
         if let given = options.endpoints {
-            return ExternalStore(
+            let store = ExternalStore(
                 endpoints: given.split(separator: ",").map(String.init),
                 authorityPath: options.cacert, certificatePath: options.cert,
                 keyPath: options.key)
+            return (store, [])
         }
         let directory = options.cluster.request(options.local.dataDir).directory
         let layout = try directory.readCurrentLayout()
         let pki = directory.pkiPath
-        return layout.externalStore
-            ?? ExternalStore(
-                endpoints: layout.storeEndpoints, authorityPath: pki + "/ca.crt",
-                certificatePath: pki + "/client.crt", keyPath: pki + "/client.key")
+        if let external: ExternalStore = layout.externalStore {
+            return (external, external.endpoints.indices.map { $0 + 1 })
+        }
+        let store = ExternalStore(
+            endpoints: layout.storeEndpoints, authorityPath: pki + "/ca.crt",
+            certificatePath: pki + "/client.crt", keyPath: pki + "/client.key")
+        let numbers: [Int] = layout.activeReplicas.flatMap { replica in
+            layout.storeEndpoints(of: replica).map { _ in replica.number }
+        }
+        return (store, numbers)
     }
 }
