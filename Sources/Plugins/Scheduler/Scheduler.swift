@@ -126,6 +126,9 @@ public struct Scheduler: Reconciler {
             cluster.remove(old.footprint, from: old.node)
             pending.fire(.room)
         }
+        if change.new == nil {
+            footprints.forget(change.latest) { [cluster] in cluster.holdsAnywhere($0) }
+        }
     }
 
     /// A pod that names its node is placed without having met the scheduler's limits.

@@ -16,7 +16,6 @@ struct EventBacklog {
         let batch: WatchBatch
     }
 
-    private let bytesMax: Int
     private var entries: [Entry] = []
     private var bytes: Int = 0
     private var collected: Collected?
@@ -28,8 +27,7 @@ struct EventBacklog {
     /// Of the events after `head`.
     private(set) var heldBytes: Int = 0
 
-    init(after revision: Int64, bytesMax: Int) {
-        self.bytesMax = bytesMax
+    init(after revision: Int64) {
         (floor, head, latest) = (revision, revision, revision)
     }
 
@@ -46,8 +44,8 @@ struct EventBacklog {
     }
 
     /// Lets readers have everything, except values that were overwritten while they were held
-    /// back. Old events go, but none that this call releases.
-    mutating func release() {
+    /// back. Old events beyond `bytesMax` go, but none that this call releases.
+    mutating func release(keeping bytesMax: Int) {
         dropOverwritten()
         var count: Int = 0
         while bytes - heldBytes > (count == 0 ? bytesMax : bytesMax / 4 * 3) {

@@ -52,6 +52,8 @@ final class SharedWatch: Sendable {
     private static let hostsPerMillisecond: Int = 5
     private static let pauseMilliseconds: ClosedRange<Int> = 10...1_000
     private static let batchBytesMax: Int = 32 << 10
+    /// A few hosts need little backlog, because watches of their own cost little.
+    private static let backlogBytesPerHost: Int = 64 << 10
 
     let range: KeyRange
     private let store: any Store
@@ -169,7 +171,7 @@ final class SharedWatch: Sendable {
     private func start(after position: Int64, _ state: inout State) {
         let revision: Int64 = min(position, store.newestRevision ?? position)
         let watch: any WatchStream = store.watch(WatchRequest(range, startRevision: revision + 1))
-        state.source = (watch, EventBacklog(after: revision, bytesMax: backlogBytesMax))
+        state.source = (watch, EventBacklog(after: revision))
         Task(priority: .utility) { await self.follow(watch) }
     }
 
@@ -203,7 +205,8 @@ final class SharedWatch: Sendable {
 
     private func release(_ state: inout State) {
         guard let held: Int = state.source?.backlog.heldBytes else { return }
-        state.source?.backlog.release()
+        let kept: Int = min(backlogBytesMax, state.seats.count * Self.backlogBytesPerHost)
+        state.source?.backlog.release(keeping: kept)
         let asking: Set<Int> = state.asking
         state.asking = []
         for id in held > 0 ? Array(state.seats.keys) : Array(asking) {

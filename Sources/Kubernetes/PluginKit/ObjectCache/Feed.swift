@@ -192,6 +192,7 @@ final class Feed: Sendable {
         }
         packers.withLock { packers in packers = packers.filter { kinds.contains($0.key) } }
         documents.sweep()
+        ObjectPacker.sweep()
         // Keeps the revision ahead of compaction while no object changes.
         requestProgress()
     }

@@ -40,6 +40,12 @@ package struct ObjectPacker: Sendable {
         self.documents = documents
     }
 
+    /// Frees the labels and owners of deleted objects. Those that remain keep sharing theirs.
+    static func sweep() {
+        labels.removeAll()
+        owners.removeAll()
+    }
+
     /// `previous` is the body of an earlier object of the same key.
     mutating func body(
         _ stored: StoredValue, _ kind: ResourceKind, name: String, previous: ObjectBody?,

@@ -14,6 +14,8 @@ final class SharedValues<Value: Sendable>: Sendable {
 
     init(bytesMax: Int) { self.bytesMax = bytesMax }
 
+    func removeAll() { table.withLock { $0 = Table() } }
+
     func value(of text: Bytes, _ parse: (Bytes) -> Value) -> Value {
         guard text.count < bytesMax / 8 else { return parse(text) }
         if let known: Value = table.withLock({ $0.values[BytesKey(text)] }) { return known }

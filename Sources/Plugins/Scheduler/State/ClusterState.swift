@@ -139,6 +139,8 @@ struct ClusterState: Sendable {
         releaseIfUnused(index)
     }
 
+    func holdsAnywhere(_ pod: Footprint) -> Bool { groups[pod] != nil }
+
     func holds(_ pod: Footprint, on node: Int) -> Bool {
         groups[pod]?[node] != nil
     }

@@ -24,6 +24,14 @@ struct FootprintCache: Sendable {
         return shared
     }
 
+    /// Frees what is kept for a deleted pod's controller, unless one of its footprints is in use.
+    mutating func forget(_ pod: Object, unless isUsed: (Footprint) -> Bool) {
+        let owner: String = pod.controllerOwner?.uid ?? ""
+        if byOwner[owner]?.contains(where: { isUsed($0.footprint) }) == false {
+            byOwner[owner] = nil
+        }
+    }
+
     /// Everything that `Footprint` reads, apart from the controller. Each list follows its length.
     private static func inputs(_ pod: Object) -> [JSON] {
         let (spec, status): (JSON, JSON) = (pod.spec, pod.status)
