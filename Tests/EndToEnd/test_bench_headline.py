@@ -77,8 +77,10 @@ class HeadlineTests(unittest.TestCase):
     def test_a_busy_machine_is_refused(self):
         with self.assertRaisesRegex(headline.Refusal, "busy: .* 0.90 cores before"):
             self.measure(before=0.9)
-        with self.assertRaisesRegex(headline.Refusal, "busy: .* during"):
-            self.measure(during=1000)
+        with self.assertRaisesRegex(headline.Refusal, "busy: .* cores during"):
+            self.measure(during=10)
+        with self.assertRaisesRegex(headline.Refusal, "busy: .* 16 CPU seconds during"):
+            self.measure(during=16)
 
     def test_an_earlier_result_does_not_stand_in_for_a_failed_part(self):
         self.measure()

@@ -26,6 +26,10 @@ class VerdictTests(unittest.TestCase):
             self.assertEqual(judge(samples), Verdict.GROWS, samples)
         self.assertEqual(growth([70 * n for n in range(25)]), 70)
 
+    def test_a_spike_and_a_dip_together_hide_no_leak(self):
+        samples = [70 * n + {20: 2500, 33: -700}.get(n, 0) for n in range(48)]
+        self.assertEqual(judge(samples, slack=128), Verdict.GROWS)
+
     def test_a_late_rise_is_not_known(self):
         for samples in ([0] * 17 + [1] * 7, [0] * 21 + [1, 2, 3]):
             self.assertEqual(judge(samples), Verdict.NOT_KNOWN, samples)

@@ -21,6 +21,8 @@ from headline_record import STORE_OPTIONS, STORE_SECTIONS, Run, blocks, record
 from real_results import read_results
 
 MOST_OTHER_CORES = 0.1
+# The average of a long part would hide a burst.
+MOST_OTHER_SECONDS = 15
 MEASURED = ["Sources", "Package.swift", "tools", "Tests/EndToEnd"]
 RESULTS = ROOT / ".build/headline"
 CLIENTS = "source tools/clients; need wrk dnsperf bind9-dnsutils nghttp2-client gnuplot-nox"
@@ -81,8 +83,11 @@ def run_part(name: str, *options: str) -> Path:
                      name, *options, path], cwd=ROOT)
     if not path.exists():
         raise Refusal(f"`tools/bench {name}` failed")
-    require_quiet((other_work.others_seconds() - before) / (time.monotonic() - start),
-                  f"during `{name}`")
+    others = other_work.others_seconds() - before
+    if others > MOST_OTHER_SECONDS:
+        raise Refusal(f"the machine is busy: other work took {others:.0f} CPU seconds during "
+                      f"`{name}`, and at most {MOST_OTHER_SECONDS} are allowed")
+    require_quiet(others / (time.monotonic() - start), f"during `{name}`")
     return path
 
 

@@ -81,10 +81,12 @@ class Results:
         def under(limit: int) -> str:
             return f"{sum(row.ratio < limit for row in self.rows)} under {limit}x"
 
+        differing = sum(any(miss.startswith("DIFFERS") for miss in row.misses) for row in self.rows)
+        warning = f"\nThe two systems' answers differ in {differing} of the rows." * bool(differing)
         return (f"Of {len(self.rows)} rows, the median is {self.median:.1f}x and the worst "
                 f"{self.worst.ratio:.2f}x, with {under(LEAST_RATIO)} and {under(1)}.\n"
                 f"Private memory at the end is {self.memory[0]:,.0f} MiB, against upstream's "
-                f"{self.memory[1]:,.0f} MiB.")
+                f"{self.memory[1]:,.0f} MiB.{warning}")
 
 
 def save_results(path: Path, results: Results, peers: str) -> None:

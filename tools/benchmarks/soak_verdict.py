@@ -38,7 +38,9 @@ def judge(samples: Sequence[int], slack: int = 0, limit: int | None = None) -> V
     has_new_high = max(median(last), min(last[-2:])) > max(middle) + slack
     # One spike in the middle must not hide a rise.
     has_new_floor = min(last) > median(middle) + slack
-    if not has_new_high and not has_new_floor:
+    # Nor must noise, which spreads both thirds.
+    rises = sum(late > early + slack for late in last for early in middle)
+    if not has_new_high and not has_new_floor and rises < 0.75 * len(last) * len(middle):
         return Verdict.LEVEL
     if limit is not None and max(samples) <= limit:
         return Verdict.BELOW_LIMIT
