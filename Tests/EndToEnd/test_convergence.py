@@ -184,6 +184,8 @@ class Convergence(unittest.TestCase):
             self.assertIn("ready: 2 replicas", self.martlet("start").out)
             wait_for("a healthy cluster", lambda: self.martlet("status"))
             self.assertNotIn(":2379", self.martlet("store", "status").out)
+            scrubbed = self.martlet("store", "scrub").out.splitlines()
+            self.assertEqual([line.split(":")[0] for line in scrubbed], ["replica-2", "replica-3"])
             self.assertEqual(self.tiers(), [None])
             started = self.pids()
             self.martlet("stop")
