@@ -7,6 +7,7 @@ import subprocess
 import sys
 import tempfile
 import unittest
+from unittest import mock
 from xml.etree import ElementTree
 
 from cluster import BENCH_ENVIRONMENT
@@ -15,6 +16,7 @@ TOOLS = pathlib.Path(__file__).resolve().parents[2] / "tools"
 sys.path.append(str(TOOLS / "benchmarks"))
 from ratio_plot import Ratio, plot  # noqa: E402
 from scale_pods import replicas_for, template  # noqa: E402
+from scale_record import source_of  # noqa: E402
 
 
 class ScaleBenchmarkTests(unittest.TestCase):
@@ -64,6 +66,16 @@ class ScaleBenchmarkTests(unittest.TestCase):
         self.assertIn("stopped at the time limit",
                       self.bench("--rows=full --capacity-seconds=0.001", code=1))
         self.assertIn("| all pods are available | only 0 in", self.recorded("capacity"))
+
+    def test_a_record_names_the_commit_only_of_a_clean_trees_own_build(self):
+        root = self.page.parent
+        (root / ".git").mkdir()
+        own, unknown = root / ".build/optimized/release", "programs of an unknown commit"
+        for programs, status, text in ((own, "", "commit abcd1234"), (root, "", unknown),
+                                       (own, "M Sources/a.swift", unknown)):
+            with mock.patch.multiple("scale_record", ROOT=root,
+                                     git=mock.Mock(side_effect=[status, "abcd1234"])):
+                self.assertEqual(source_of(programs), text)
 
     def test_unknown_row(self):
         self.assertIn("unknown row 'huge'", self.bench("--rows=plain,huge", code=2))
