@@ -152,8 +152,10 @@ public struct IngressPlugin: Sendable {
                 }
             }
             tasks.addTask {
+                await Pulse.deadlines.run(everyMilliseconds: 1_000) { await proxy.tick() }
+            }
+            tasks.addTask {
                 await Pulse.polls.run(everyMilliseconds: 1_000) {
-                    await proxy.tick()
                     reportUse(status)
                     proxy.postFailures(to: options.faults)
                     options.faults.set(
