@@ -121,7 +121,7 @@ package struct StoredCluster {
         return [
             "the kubeconfigs of \(counted(grantees.count, "user")) no longer work (\(names)),"
                 + " because a revocation may have been lost; see `martlet access list`, and grant"
-                + " them again"
+                + " them again unless they were revoked"
         ]
     }
 
