@@ -15,6 +15,7 @@ from statistics import median
 import soak_gauges
 from cluster import ROOT
 from real_record import put_block
+from scale_record import source_of
 from soak_cluster import SoakCluster
 from soak_gauges import LIMITS, SLACK, look_up
 from soak_loads import LOADS, prepare
@@ -86,7 +87,7 @@ def parse(arguments: list[str]) -> argparse.Namespace:
 
 
 def main(arguments: list[str]) -> int:
-    options = parse(arguments)
+    options, source = parse(arguments), source_of()
     with contextlib.closing(SoakCluster(options.runtime)) as cluster:
         cluster.up(env={"TMPDIR": str(cluster.temporary)})
         prepare(cluster)
@@ -95,5 +96,6 @@ def main(arguments: list[str]) -> int:
     if options.record:
         put_block(ROOT / "docs/performance/soak.md", "tools/bench soak",
                   f"`tools/bench soak --rounds {options.rounds} --scale {options.scale}"
-                  f" --rest-seconds {options.rest_seconds}`, {os.cpu_count()} cores.\n\n{text}")
+                  f" --rest-seconds {options.rest_seconds}`, {source}, {os.cpu_count()} cores."
+                  f"\n\n{text}")
     return 0 if passes else 1
