@@ -18,6 +18,28 @@ struct HistoryCallTests {
         ["apiVersion": "v1", "kind": "Secret", "metadata": ["name": "s"], "data": ["k": value]]
     }
 
+    /// The search reads through short runs of other commits, and skips long ones.
+    @Test func changesListsEveryWriteWhateverLiesBetween() async throws {
+        let cluster = try await TestCluster()
+        var random = SeededRandom(seed: 1)
+        let names = (0..<40).map { "spaced-\($0)-apart" }
+        for name in names {
+            try await cluster.create(TestCluster.configMaps, TestCluster.configMap(name))
+            for _ in 0..<random.below(20) {
+                _ = try await cluster.store.commit(
+                    CommitRequest(mutations: [.put(key: [1], value: [], lease: 0)]))
+            }
+        }
+        let answer = await cluster.ask("GET", "/martlet/v1/changes?namespace=default&limit=100")
+        let objects = (answer.json["items"]?.elements ?? []).flatMap {
+            $0["objects"]?.elements ?? []
+        }
+        let listed = objects.compactMap { $0["name"]?.stringValue }.filter {
+            $0.hasPrefix("spaced")
+        }
+        #expect(listed.sorted() == names.sorted())
+    }
+
     @Test func callsAreAuditedAsTheRequestsThatTheyStandFor() async throws {
         let folder = NSTemporaryDirectory() + UUID().uuidString
         defer { try? FileManager.default.removeItem(atPath: folder) }

@@ -65,6 +65,41 @@ import Testing
             .sorted()
     }
 
+    @Test func relabelingGivesWhatConversionGives() async throws {
+        var random = SeededRandom(seed: 1)
+        let fields: [JSON] = [[:], ["a": ["type": "integer"]], ["a": ["default": 1], "b": [:]]]
+        var (relabeled, converted) = (0, 0)
+        for _ in 0..<100 {
+            let versions = (0..<3).map { number -> JSON in
+                let schema: JSON = ["type": "object", "properties": fields[random.below(3)]]
+                return [
+                    "name": .string("v\(number)"), "served": true, "storage": .bool(number == 1),
+                    "schema": ["openAPIV3Schema": schema],
+                ]
+            }
+            let names: JSON = ["plural": "xs", "kind": "X", "listKind": "XList"]
+            let definition: JSON = [
+                "metadata": ["name": "xs.a.test"], "status": ["acceptedNames": names],
+                "spec": ["group": "a.test", "names": names, "versions": .array(versions)],
+            ]
+            var json: JSON = ["kind": "X", "apiVersion": .string("a.test/v\(random.below(3))")]
+            json["metadata"] = ["name": "x"]
+            for name in ["a", "b"] where random.chance(1, in: 2) { json[name] = 7 }
+            let stored = try StoredValue(StoredValue.encode(json))
+            let object = Object(kind: .customResourceDefinition, json: definition)
+            for version in ResourceKind.unregistered(object).compactMap(\.custom) {
+                guard let quick = version.relabeled(stored) else {
+                    converted += 1
+                    continue
+                }
+                relabeled += 1
+                let plain = try await version.convert([stored.decode()])
+                #expect(quick == StoredValue.encode(plain[0]))
+            }
+        }
+        #expect(relabeled > 30 && converted > 30)
+    }
+
     @Test(arguments: 1...2 as ClosedRange<UInt64>)
     func theRegistryFindsWhatAScanFinds(seed: UInt64) async throws {
         let (cluster, registry) = (try DrivenCluster(seed: seed), KindRegistry(builtIn))

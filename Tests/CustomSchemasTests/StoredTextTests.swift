@@ -70,3 +70,18 @@ func `Text that passes as unchanged is unchanged as a document`(withDefaults: Bo
         #expect(stored.replacingStart(count: stored.body.count, with: starts[1]) == nil)
     }
 }
+
+/// Behind an index, the same steps take the general way.
+@Test func `A path's leading fields find what its other steps would`() throws {
+    var random = SeededRandom(seed: 3)
+    let steps = names.map { "." + $0 } + ["[0]", "[*]"]
+    var found = 0
+    for _ in 0..<2000 {
+        let text = (0...random.below(3)).map { _ in steps[random.below(steps.count)] }.joined()
+        let json = value(&random, depth: 0)
+        let (quick, plain) = (try #require(JSONPath(text)), try #require(JSONPath("[0]" + text)))
+        #expect(quick.first(in: json) == plain.first(in: [json]), "\(text) in \(json)")
+        if quick.first(in: json) != .none { found += 1 }
+    }
+    #expect(found > 200)
+}

@@ -96,6 +96,28 @@ struct ProxyTests {
         }
     }
 
+    @Test func `A worker that was idle times a request as a busy one does`() async throws {
+        var random = SeededRandom(seed: 1)
+        let (arrivals, arrival) = AsyncStream<Void>.makeStream()
+        try await withProxy("http") { _, writer in
+            arrival.yield()
+            await withCheckedContinuation { gone in writer.onCancel { gone.resume() } }
+        } _: { setup in
+            var iterator = arrivals.makeAsyncIterator()
+            for idleSeconds in [0, 200 + random.below(200), random.below(200)] {
+                for _ in 0..<idleSeconds { await setup.proxy.tick() }
+                let client = try await HTTPClientConnection.connect(
+                    host: "127.0.0.1", port: setup.port, group: loop)
+                async let response = client.request(HTTPClientRequest(target: "/"))
+                await iterator.next()
+                for _ in 0...60 { await setup.proxy.tick() }
+                let status = try await response.status
+                #expect(status == 504)
+                client.close()
+            }
+        }
+    }
+
     @Test func `A silent backend gives 504, and its request is cancelled`() async throws {
         let (events, event) = AsyncStream<String>.makeStream()
         try await withProxy("http") { _, writer in

@@ -95,6 +95,22 @@ import Testing
         #expect(deltas > 30)
     }
 
+    /// Long values are compared 32 bytes at a time.
+    @Test func aDeltaKeepsASingleChangedByteWhereverItIs() {
+        var random = SeededRandom(seed: 5)
+        var packer = ObjectPacker(threshold: 0)
+        let text = (0..<300).map { _ in UInt8(ascii: "a") + UInt8(random.below(26)) }
+        for position in text.indices {
+            var changed = text
+            changed[position] = UInt8(ascii: "0")
+            let plain = pod(
+                0, status: ["message": .string(String(decoding: changed, as: UTF8.self))])
+            let cached = pack(plain.key, plain.encodeStored(), &packer)
+            #expect(cached.object == plain)
+            #expect(position == 0 || cached.heldBytes < cached.valueBytes)
+        }
+    }
+
     @Test func valuesThatBeginAlikeShareTheirBeginning() {
         var random = SeededRandom(seed: 1)
         var packer = ObjectPacker(threshold: 0)
