@@ -18,6 +18,7 @@ package enum VolumeEvent: Equatable {
 
 extension VolumeEvent {
     /// The events of one volume. An error of `open` or of its entries makes the volume missing.
+    @inline(never)
     static func volume(
         _ name: String,
         open: @escaping () throws -> (ArchiveEntry.Source, outcome: () throws -> VolumeOutcome)
@@ -64,6 +65,7 @@ extension VolumeEvent {
         }
     }
 
+    @inline(never)
     package static func live(
         _ names: [String], in folder: String, remark: @escaping (String) -> String? = { _ in nil }
     ) -> Source {
@@ -77,6 +79,7 @@ extension VolumeEvent {
     }
 
     /// Splits the one archive that an agent of release 0.3 sends of all its volumes.
+    @inline(never)
     package static func splitting(_ archive: @escaping BackupFile.Source, outcome: VolumeOutcome)
         -> Source
     {

@@ -15,6 +15,7 @@ package enum VolumeOrigins {
 
     /// Reads waiting volumes, which keep their instant and their flaw. One whose origin is unknown
     /// is still saved, with a shorter remark.
+    @inline(never)
     package static func events(_ names: [String], in folder: String) -> VolumeEvent.Source {
         var origins: [String: String] = [:]
         switch StateFile<[String: String]>(decoding: folder + fileName) {

@@ -64,6 +64,7 @@ extension Restic {
     ///
     /// `restic restore` is fast, but does not say where it has failed. So each piece is checked,
     /// and only those that are wrong are asked for one by one.
+    @inline(never)
     package func salvage(_ snapshot: RepositoryListing.Snapshot, scratch: String) throws
         -> BackupFile.Source
     {
