@@ -81,6 +81,16 @@ class CheckTests(unittest.TestCase):
             for name, body in (refused | accepted).items())))
         self.assertEqual(re.findall(r"(\w+) is @unchecked", done.out), list(refused))
 
+    def test_closures_that_the_compiler_breaks_are_found(self):
+        functions = {"func both": "a + b", "func one": "a", "func copied": "[b] in a + b",
+                     "@inline(never)\nfunc apart": "a + b"}
+        text = "".join(f"{head}() -> Source {{\n    var (a, b) = (0, 0)\n"
+                       f"    return {{ {body} }}\n}}\n" for head, body in functions.items())
+        done = self.lint(self.write("Sources/Support/Host/New.swift",
+                                    text + "let held: Locked<() -> Void> = Locked({})\n"))
+        self.assertEqual(re.findall(r"(\w+) returns a closure", done.out), ["both"])
+        self.assertIn("a lock holds a bare closure", done.out)
+
     def test_code_that_deletes_reads_through_the_views(self):
         refused = ['pod.spec["nodeName"]', "pod.json[key]", 'json.path("spec", "nodeName")',
                    'status.time("startTime")', 'owner?.uid ?? ""', 'copy["kind"] == kind']

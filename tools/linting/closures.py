@@ -8,6 +8,7 @@ from linting.owners import STRING_OR_COMMENT, block_end
 
 PAGE = "docs/internals/decisions/0012-compiler-flags.md"
 FUNCTION = re.compile(r"(?m)^( *@inline\(never\)\n)?( *)[\w @]*\bfunc (\w+)(?:[^{}]|= \{.*\})*\{$")
+CLOSURE_TYPE = r"\(?(?:@Sendable )?\([^<>\n]*\) [\w() ]*->"
 RETURNED_CLOSURE = re.compile(r"\breturn \{(?: \[(.*?)\])?")
 
 
@@ -33,6 +34,6 @@ def miscompiled_closures(path: Path) -> Iterator[str]:
             yield (f"{path}: {function[3]} returns a closure over several variables, and needs"
                    f" @inline(never); see {PAGE}")
     aliases = re.findall(r"typealias (\w+) =.*->", text)
-    closure = "|".join([r"\(?(?:@Sendable )?\([^<>\n]*\) [\w() ]*->", *(rf"{a}\b" for a in aliases)])
+    closure = "|".join([CLOSURE_TYPE, *(rf"{alias}\b" for alias in aliases)])
     if re.search(rf"\b(?:Locked|Monitor|Mutex|Watched)<(?:{closure})", text):
         yield f"{path}: a lock holds a bare closure, which needs a struct around it; see {PAGE}"

@@ -86,7 +86,7 @@ public struct IngressPlugin: Sendable {
             group: group, trustedProxies: options.trustedProxies,
             readsProxyHeader: options.readsProxyHeader, recorder: recorder, memory: memory,
             uploadFolder: uploadFolder, log: log)
-        proxy.names.resolveForwarded.withLock { $0 = options.resolveForwarded }
+        proxy.names.forwarder.withLock { $0.resolve = options.resolveForwarded }
         var plugin = IngressPlugin(
             options: options, store: store, cache: cache, proxy: proxy, recorder: recorder,
             log: log)

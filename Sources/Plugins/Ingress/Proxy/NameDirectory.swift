@@ -49,7 +49,11 @@ final class NameDirectory: Sendable {
     private static let compilers: NIOThreadPool = threads(2)
 
     /// See `IngressOptions.resolveForwarded`.
-    let resolveForwarded: Locked<@Sendable (String) -> [IPAddress]?> = Locked({ _ in nil })
+    struct Forwarder: Sendable {
+        var resolve: @Sendable (String) -> [IPAddress]? = { _ in nil }
+    }
+
+    let forwarder: Locked<Forwarder> = Locked(Forwarder())
     private let state: Locked<State> = Locked(State())
 
     private static func threads(_ count: Int) -> NIOThreadPool {
@@ -144,7 +148,7 @@ final class NameDirectory: Sendable {
     }
 
     private func resolve(_ name: String) -> [IPAddress] {
-        let forwarded = resolveForwarded.withLock { $0 }
+        let forwarded = forwarder.withLock { $0 }.resolve
         return forwarded(name) ?? resolveName(name)
     }
 

@@ -9,14 +9,18 @@ package final class TrashVeto: Sendable {
 
     package static let process: TrashVeto = TrashVeto()
 
-    private let question: Locked<Question?> = Locked(nil)
+    private struct State: Sendable {
+        var question: Question?
+    }
+
+    private let state: Locked<State> = Locked(State())
 
     package func ask(_ isSuperseded: @escaping Question) {
-        question.withLock { $0 = isSuperseded }
+        state.withLock { $0.question = isSuperseded }
     }
 
     package func forbids(_ name: String) throws(FileError) -> Bool {
-        guard let isSuperseded = question.withLock({ $0 }) else { return false }
+        guard let isSuperseded = state.withLock({ $0 }).question else { return false }
         return try isSuperseded(name)
     }
 }
