@@ -151,9 +151,7 @@ public struct IngressPlugin: Sendable {
                     return status.withLock { $0.reconcile(key, &context) }
                 }
             }
-            tasks.addTask {
-                await Pulse.deadlines.run(everyMilliseconds: 1_000) { await proxy.tick() }
-            }
+            tasks.addTask { await Pulse.deadlines.run(everyMilliseconds: 1_000, proxy.tick) }
             tasks.addTask {
                 await Pulse.polls.run(everyMilliseconds: 1_000) {
                     reportUse(status)
