@@ -137,6 +137,7 @@ IN_SENTENCES = {
     "martlet backup": "docs/runbooks/restore-cluster.md",
     "tools/up --optimized": "Tests/EndToEnd/test_packages.py",
     "tools/package": "Tests/EndToEnd/packaged.py",
+    "tools/bench headline": "Tests/EndToEnd/test_bench_headline.py",
     "tools/up": "test_0_up",
     "tools/up --help": "test_1_flags",
     "martlet up": "test_0_up",
