@@ -107,7 +107,7 @@ package struct RepositoryRecord: Codable, Sendable {
         health.problems += failures.map { "\($0.key): \($0.value)" }.sorted()
         if let upkeepFailure { health.problems.append("old backups stay: \(upkeepFailure)") }
         guard let newest, let summary = newest.claims, health.newest != nil else {
-            return (false, ["\(location) has no backup yet"] + health.problems)
+            return (false, ["\(location) has no backup yet from this cluster"] + health.problems)
         }
         if !isCatalogued, !summary.isComplete {
             health.problems += summary.examples + ["the backup is incomplete"]

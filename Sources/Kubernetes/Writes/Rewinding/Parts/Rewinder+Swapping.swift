@@ -55,7 +55,8 @@ extension Rewinder {
             return "stays in the retained \(ObjectName(volume))"
         }
         return object(ObjectName(.node, namespace: "", name: node)) == nil
-            ? "stays on the removed node \(node), as \(ObjectName(volume))"
+            ? "stays on the removed node \(node), as \(ObjectName(volume)), and goes to the trash"
+                + " if that host joins again"
             : "goes to the trash of \(node)"
     }
 }
