@@ -50,6 +50,8 @@ class PlanTests(unittest.TestCase):
         for line, message in [("--hosts 2", "--hosts"), ("--campaign undo", "go together"),
                               ("--campaign undo --seed 1 -- true", "takes no command"),
                               ("--campaign why --seed 1 --list", "has no --list"),
+                              ("--upgrade", "needs --hosts 3"),
+                              ("--hosts 3 --upgrade -- true", "nor a command"),
                               ("--patience nan", "--patience")]:
             done = run([f"{ROOT}/tools/lived-in", *line.split()], check=False)
             self.assertEqual(done.code, 2)

@@ -313,14 +313,17 @@ def dismantle(site: Site) -> None:
 
 @contextmanager
 def lived_in(hosts: int = 1, is_aged: bool = False, patience: float = 120,
-             is_verbose: bool = False, program: str | None = None) -> Iterator[LivedIn]:
+             is_verbose: bool = False, program: str | None = None,
+             agents: int = 0) -> Iterator[LivedIn]:
     """A checked cluster of that many servers, whose client makes transfers until the block ends.
 
     `program` is the path of another `martlet`, such as an earlier release's. An exception gets the
     commands so far and the logs as a note. Raises SkipTest if this machine lacks something.
     """
     parts.require_parts()
-    site = Site(Plan(tuple(f"s{number + 1}" for number in range(hosts)), ()), patience, is_verbose)
+    names = (*(f"s{number + 1}" for number in range(hosts)),
+             *(f"a{number + 1}" for number in range(agents)))
+    site = Site(Plan(names, ()), patience, is_verbose)
     cluster = LivedIn(site)
     try:
         if program:

@@ -18,8 +18,9 @@ sys.path[:1] = [str(ROOT / "tools"), str(ROOT / "Tests/EndToEnd")]
 
 from cluster import MARTLET
 from campaigns.drills.ledger import Finding
+from campaigns.drills.site import PREVIOUS
 
-from campaigns.lived_in import campaign, diagnosing, parts, restoring
+from campaigns.lived_in import campaign, diagnosing, parts, restoring, upgrading
 from campaigns.lived_in.fixture import LivedIn, lived_in
 from campaigns.lived_in.plan import generate
 
@@ -35,6 +36,9 @@ def arguments() -> argparse.Namespace:
     parser.add_argument("--campaign", choices=["undo", "restore", "why"],
                         help="take mistakes back, restore what is called good, or explain outages")
     parser.add_argument("--seed", type=int, help="decides the campaign's rounds")
+    parser.add_argument("--upgrade", action="store_true",
+                        help=f"add an agent, begin with the martlet in {PREVIOUS}, upgrade each"
+                        " host, and go back")
     parser.add_argument("--list", action="store_true", help="only print the rounds")
     parser.add_argument("--patience", type=float, default=120, metavar="SECONDS",
                         help="how long the applications may take to recover (default 120)")
@@ -47,6 +51,10 @@ def arguments() -> argparse.Namespace:
         parser.error("--campaign and --seed go together")
     if options.campaign and options.command:
         parser.error("a campaign takes no command")
+    if options.upgrade and (options.campaign or options.command):
+        parser.error("--upgrade takes neither a campaign nor a command")
+    if options.upgrade and options.hosts != 3:
+        parser.error("--upgrade needs --hosts 3")
     if options.campaign == "restore" and options.hosts != 1:
         parser.error("the restore campaign has one host")
     if options.list and options.campaign == "why":
@@ -71,14 +79,18 @@ def run_command(cluster: LivedIn, command: list[str]) -> int:
 
 def run_cluster(options: argparse.Namespace) -> int:
     began, code = time.monotonic(), 0
-    with lived_in(options.hosts, options.aged, options.patience, options.verbose) as cluster:
+    previous = os.path.abspath(os.environ[PREVIOUS]) if options.upgrade else None
+    with lived_in(options.hosts, options.aged, options.patience, options.verbose,
+                  program=previous, agents=1 if previous else 0) as cluster:
         print(f"ready in {time.monotonic() - began:.0f} s", flush=True)
         if options.campaign == "why":
             # A random edit may destroy data, so the ledger is not checked afterwards.
             summary = diagnosing.play(cluster, options.seed)
             print(f"ok in {time.monotonic() - began:.0f} s; {summary}")
             return 0
-        if options.campaign == "restore":
+        if previous:
+            upgrading.play(cluster, previous, MARTLET)
+        elif options.campaign == "restore":
             print(restoring.generate(options.seed), flush=True)
             restoring.play(cluster, restoring.generate(options.seed))
         elif options.campaign:
@@ -110,6 +122,8 @@ def main() -> int:
         sys.exit("tools/lived-in needs root")
     if not os.access(MARTLET, os.X_OK):
         sys.exit(f"there is no {MARTLET}; run tools/build")
+    if options.upgrade and not os.path.isfile(os.environ.get(PREVIOUS, "")):
+        sys.exit(f"{PREVIOUS} must name the previous release's martlet; see tools/build-previous")
     if options.parse:
         return NEEDS_CLUSTER
     try:
@@ -120,8 +134,8 @@ def main() -> int:
         print(*(getattr(error, "__notes__", []) if isinstance(error, Finding)
                 else [traceback.format_exc()]), sep="\n")
         print("FAILED:", *str(error).split())
-        programs = os.environ.get("MARTLET_TEST_BINARIES")
-        prefix = f"MARTLET_TEST_BINARIES={shlex.quote(programs)} " if programs else ""
+        prefix = "".join(f"{name}={shlex.quote(os.environ[name])} "
+                         for name in ("MARTLET_TEST_BINARIES", PREVIOUS) if os.environ.get(name))
         print(f"replay: {prefix}tools/lived-in {shlex.join(sys.argv[1:])}")
         return 1
 
