@@ -38,6 +38,12 @@ import Testing
         #expect(files["_default"] == expected)
     }
 
+    @Test func `A token as the user name may have an empty password in quotes`() throws {
+        let text = "configs: {docker.io: {auth: {username: token, password: ''}}}"
+        let found = try attempts(rules(text), "nginx")
+        #expect(found.map(\.login?.user) == ["token"] && found.map(\.login?.password) == [""])
+    }
+
     @Test(arguments: ["0123", "yes", "1e3", "1.10", "a#b"])
     func `A password stays as it was typed`(word: String) throws {
         let text: String = """

@@ -90,6 +90,8 @@ package struct ConfigNode {
     /// An absent value on the same line.
     package var null: ConfigNode { ConfigNode(path: path, line: line) }
 
+    var isNull: Bool { if case .null = content { true } else { false } }
+
     /// Whether it is null, or a text, list or mapping without content.
     package var isEmpty: Bool {
         switch content {

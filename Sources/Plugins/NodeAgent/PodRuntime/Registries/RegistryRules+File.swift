@@ -98,7 +98,7 @@ extension RegistryRules {
         login.user = try field("username").text()
         login.password = try field("password").text()
         login.identityToken = try field("identity_token").text()
-        if !login.user.isEmpty, login.password.isEmpty, login.identityToken.isEmpty {
+        if !login.user.isEmpty, field("password").isNull, login.identityToken.isEmpty {
             throw field("username").fault(
                 "a username needs a password; one that begins with # or is null needs quotes")
         }
