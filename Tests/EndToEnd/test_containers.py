@@ -11,7 +11,7 @@ import unittest
 
 from cluster import MARTLET, Cluster, run, wait_for
 from images import BUSYBOX, PASSWORD, USER, Image, Registry, require_containerd
-from pods import IDLE, SharedPodTests, container, pod
+from pods import IDLE, PodTools, SharedPodTests, container, pod
 
 
 class Containerd(SharedPodTests, unittest.TestCase):
@@ -293,3 +293,32 @@ class Containerd(SharedPodTests, unittest.TestCase):
         restarts(2)
         self.assertIn("containerd://", self.main("stays")["containerID"])
         self.cluster.kubectl("delete", "pod", "stays")
+
+
+class EarlierAddresses(PodTools, unittest.TestCase):
+    def test_after_a_restart_they_go_to_other_pods_only_if_none_is_free(self):
+        def addresses(restarts):
+            for name in names:
+                self.until(name, lambda name=name: self.main(name).get("restartCount") == restarts)
+                self.ready(name)
+            return {self.status(name)["podIP"] for name in names}
+
+        require_containerd()
+        self.cluster = Cluster(replicas=1, nodes=1, flags=["--runtime=containerd"])
+        self.addCleanup(self.cluster.close)
+        self.cluster.up(seconds=300)
+        names = ["a", "b", "c"]
+        self.create(*(pod(name, container(IDLE), restartPolicy="Always") for name in names))
+        earlier = addresses(restarts=0)
+        self.assertEqual(self.cluster.stop(seconds=70), 0)
+        self.cluster.up(seconds=300)
+        self.assertEqual(addresses(restarts=1) & earlier, set())
+
+        socket = pathlib.Path(self.cluster.directory, "node-1/containerd.sock").resolve()
+        [records] = (socket.parent / "addresses").iterdir()
+        prefix = min(earlier).rpartition(".")[0]
+        for address in {f"{prefix}.{number}" for number in range(2, 255)} - earlier:
+            (records / address).touch()
+        self.create(pod("last", container(IDLE)))
+        self.ready("last")
+        self.assertIn(self.status("last")["podIP"], earlier)

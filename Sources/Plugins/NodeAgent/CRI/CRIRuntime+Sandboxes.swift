@@ -44,6 +44,7 @@ extension CRIRuntime {
         }
         let directory: PodDirectory = host.pod(configuration.uid)
         try await host.blocking("CreatePodSandboxError") { try directory.make() }
+        await releaseAddresses()
         let started: PodSandbox
         do throws(CRIError) {
             // An earlier call may have succeeded although its response was lost.
@@ -61,6 +62,7 @@ extension CRIRuntime {
             if !config.portMappings.isEmpty { await hostPorts.open(sandbox: id) }
             started = try await remember(id, config.metadata, isReady: true)
         } catch {
+            await releaseAddresses(after: error)
             if error.cause != .unavailable { state.update { $0.hasSandboxFailed = true } }
             throw RuntimeError("CreatePodSandboxError", error.description)
         }

@@ -34,6 +34,7 @@ extension CRIRuntime {
         do throws(CRIError) {
             try await startTrial()
         } catch {
+            await releaseAddresses(after: error)
             // Without the sandbox's id, the same cause is reported only once.
             let cause: String = error.description.replacing(/[0-9a-f]{64}/, with: "ID")
             let isShortage: Bool =

@@ -66,6 +66,8 @@ public final class CRIRuntime: ContainerRuntime {
     let network: PodNetwork
     let hostPorts: HostPortKeeper
     let networkFile: NetworkFile?
+    /// This is nil where the CNI configuration is the user's.
+    let heldAddresses: HeldAddresses?
     /// False where the user's CNI plugins may choose any addresses.
     let expectsOwnRange: Bool
     /// The pod range of the whole cluster, if the pods' addresses are to be checked against it.
@@ -121,6 +123,11 @@ public final class CRIRuntime: ContainerRuntime {
         let facts = HostFacts.read(directory: directory)
         hostPorts = HostPortKeeper(network, ownsRuntime: daemon != nil)
         expectsOwnRange = node.cni == nil
+        let records: String? =
+            networkFile == nil ? daemon?.files.addressFolder : NetworkFile.addressFolder
+        heldAddresses = (node.cni == nil ? records : nil).map {
+            HeldAddresses(folder: "\($0)/\(network.bridge)")
+        }
         self.clusterRange = clusterRange
         let cgroups = PodCgroups(
             name: "martlet-\(clusterID)-\(nodeName)", isPrivate: daemon != nil,

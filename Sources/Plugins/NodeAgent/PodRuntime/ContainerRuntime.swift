@@ -21,6 +21,8 @@ public protocol ContainerRuntime: StreamingRuntime {
     /// A directory on the file system that holds images and writable layers.
     var imageDirectory: String { get }
 
+    /// For a while, gives no other pod one of these addresses, unless no others are free.
+    func holdBack(addresses: [String]) async
     /// Makes the pod's surroundings, its network among them; running it again answers the same.
     func runPodSandbox(
         _ configuration: SandboxConfiguration
@@ -71,6 +73,9 @@ public protocol ContainerRuntime: StreamingRuntime {
 
 extension ContainerRuntime {
     public var podWarning: PodEvent? { nil }
+
+    /// Does nothing, which suits a runtime that gives a pod its earlier address again.
+    public func holdBack(addresses: [String]) async {}
 }
 
 public enum RuntimeEvent: Sendable {

@@ -30,6 +30,8 @@ extension PodNetwork {
 
 /// The CNI configuration that Martlet keeps, on request, for somebody else's runtime. Blocking.
 package struct NetworkFile: Sendable {
+    package static let addressFolder: String = "/run/martlet/addresses"
+
     private let path: String
     private let network: PodNetwork
 
@@ -53,7 +55,7 @@ package struct NetworkFile: Sendable {
                     + "cluster, or run `martlet reset` for it")
         }
         let json: JSON = network.cniConfiguration(
-            addressFolder: "/run/martlet/addresses", withPortmap: true)
+            addressFolder: Self.addressFolder, withPortmap: true)
         let bytes: Bytes = json.bytes() + [0x0a]
         guard (try? Files.read(path)) != bytes else { return false }
         do {

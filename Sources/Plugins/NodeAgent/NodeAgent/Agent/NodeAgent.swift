@@ -195,7 +195,8 @@ public final class NodeAgent: Sendable {
             register: configuration.register, annotations: portAnnotations, events: events)
         let watcher = PodWatcher(
             store: store, nodeName: configuration.nodeName, mailbox: mailbox, mirrors: mirrors,
-            isServerAway: lastKnown.isServerAway)
+            isServerAway: lastKnown.isServerAway, onList: addresses.holdBack)
+        await addresses.holdBack(of: lastKnown.pods)
         await withTaskCancellationHandler {
             await withDiscardingTaskGroup { group in
                 makeKubeletFolders()

@@ -15,6 +15,8 @@ struct PodWatcher: Sendable {
     let mailbox: Mailbox<AgentMessage>
     let mirrors: MirrorPods
     let isServerAway: Locked<Bool>
+    /// Is given each list before any of its pods can start.
+    let onList: @Sendable ([Object]) async -> Void
 
     func run() async {
         while !Task.isCancelled {
@@ -38,6 +40,7 @@ struct PodWatcher: Sendable {
         isServerAway.withLock { $0 = false }
         var uids: Set<String> = []
         let pods: [Object] = response.keyValues.compactMap(own)
+        await onList(pods)
         func isAdmitted(_ pod: Object) -> Bool { pod.status["startTime"] != nil }
         // New pods must fit beside those that were admitted before.
         for pod in pods.filter(isAdmitted) + pods.filter({ !isAdmitted($0) }) {

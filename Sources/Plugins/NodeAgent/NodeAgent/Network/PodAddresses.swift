@@ -78,6 +78,14 @@ final class PodAddresses: Sendable {
         }
     }
 
+    /// Services lead to the addresses in these pods' statuses, even if their sandboxes are gone.
+    func holdBack(of pods: [Object]) async {
+        let statuses: [CoreV1.PodStatus] = pods.map { CoreV1.Pod($0) }
+            .filter { !$0.spec.hostNetwork }.map(\.status)
+            .filter { !["Succeeded", "Failed"].contains($0.phase) }
+        await runtime.holdBack(addresses: statuses.flatMap { [$0.podIP] + $0.podIPs.map(\.ip) })
+    }
+
     /// Call after a change of a pod or of its sandbox.
     func noteChange() {
         let wasResting: Bool = state.withLock { state in

@@ -43,6 +43,8 @@ package struct ContainerdFiles: Sendable {
     /// The folders of the registries' settings and of the CNI configuration.
     package var hosts: String { run + "/hosts" }
     package var networks: String { run + "/cni" }
+    /// Holds the CNI plugin's records of the addresses that are taken.
+    package var addressFolder: String { run + "/addresses" }
     /// Holds the built-in images until they are imported.
     package var imageBuild: String { run + "/build" }
 
@@ -72,7 +74,7 @@ package struct ContainerdFiles: Sendable {
     /// Writes the CNI configuration. Returns whether it was missing or different. Blocking.
     package func write(_ network: PodNetwork) throws(FileError) -> Bool {
         let cni: JSON = network.cniConfiguration(
-            addressFolder: run + "/addresses", withPortmap: HostPortKeeper.needsPortmap)
+            addressFolder: addressFolder, withPortmap: HostPortKeeper.needsPortmap)
         return try Self.keep(cni.description, at: networks + "/10-martlet.conflist")
     }
 
