@@ -150,6 +150,9 @@ let harmless: [String] = [
     container(
         "restartCount: 9, state: {running: {startedAt: NEW}}, "
             + "lastState: {terminated: {exitCode: 255, startedAt: OLD, finishedAt: NEW}}"),
+    container(
+        "restartCount: 2, ready: true, state: {running: {startedAt: NEW}}, lastState: "
+            + "{terminated: {exitCode: 255, reason: Unknown, startedAt: NEW, finishedAt: NEW}}"),
     "ingress/front; deployment/web spec.replicas 0; pod/p; configmap/files",
     "namespace/shop metadata.deletionTimestamp NEW; configmap/files; service/web",
     "deployment/web; configmap/files",

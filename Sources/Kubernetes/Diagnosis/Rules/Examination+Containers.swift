@@ -71,6 +71,8 @@ extension Examination {
         let policy =
             pod.container(status.name).restartPolicy ?? (isInit ? "" : pod.spec.restartPolicy)
         if exit.exitCode == 0, policy != "Always" { return nil }
+        // A run that ended with its node says nothing about the one that has followed it.
+        if exit.reason == "Unknown", status.state.running.exists { return nil }
         let lasted = (exit.finishedAt?.seconds ?? 0) - (exit.startedAt?.seconds ?? 0)
         // A run that has clearly outlived the one before it has recovered.
         if hasPassed(min(600, 2 * lasted + 10), since: status.state.running.startedAt) {
