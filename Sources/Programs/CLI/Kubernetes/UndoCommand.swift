@@ -95,6 +95,7 @@ struct UndoCommand: AsyncParsableCommand {
                 query["dryRun"] = "true"
                 let preview: JSON = try await api.call("POST", path, query)
                 output.print(preview) { lines(preview, tense: "will be ") }
+                warnOfOldServer(preview)
                 if dryRun || preview["items"] == [] { return }
                 guard agrees("Continue?") else {
                     throw CommandError(
@@ -112,8 +113,17 @@ struct UndoCommand: AsyncParsableCommand {
             let result: JSON = try await api.call("POST", path, query)
             let count: String = counted(result["items"]?.elements.count ?? 0, "object")
             output.print(result) { (yes ? lines(result, tense: "") : []) + ["\(count) written"] }
+            if yes { warnOfOldServer(result) }
             try await evict(restarts ?? (restart ? result["restarts"]?.elements ?? [] : []), api)
         }
+    }
+
+    /// Only servers that tell intent from state report consequences.
+    private func warnOfOldServer(_ answer: JSON) {
+        guard to != nil, answer["consequences"] == nil, answer["items"] != [] else { return }
+        say(
+            "warning: this server is older than release 0.6, so its rewind also takes back leader "
+                + "locks and what programs wrote", to: 2)
     }
 
     private func listOwnActions(_ api: APIConnection) async throws {
