@@ -50,23 +50,23 @@ struct StatusCommand: AsyncParsableCommand {
             if case .success(let count)? = findings { json["findings"] = .integer(Int64(count)) }
             print(json)
         } else {
-            let rows: [[String]] = checks.map {
+            var rows: [[String]] = checks.map {
                 [$0.name, $0.isHealthy ? "ok" : "FAILED", hinted(ChangeText.printable($0.detail))]
             }
-            print(table(rows))
-            if let findings { print(Self.lastLine(findings)) }
+            // Scripts take every line for a check, so the number has a row like the others.
+            let advice: String = hinted("see `martlet why -A`")
+            if case .success(let count)? = findings {
+                rows.append(["diagnosis", "ok", "\(counted(count, "finding")); \(advice)"])
+            }
+            say(table(rows))
+            if case .failure(let error)? = findings {
+                let cause: String = ChangeText.printable(error.message)
+                say("findings not counted: \(cause); \(advice)", to: 2)
+            }
         }
         for warning in UserKubeconfig.expiryWarnings(for: place.directory, now: .now()) {
             say(hinted(ChangeText.printable(warning)), to: 2)
         }
         if !isHealthy { throw ExitCode.failure }
-    }
-
-    private static func lastLine(_ findings: Result<Int, CommandError>) -> String {
-        switch findings {
-        case .success(let count): hinted("\(counted(count, "finding")); see `martlet why -A`")
-        case .failure(let error):
-            "findings not counted: \(ChangeText.printable(error.message)); see `martlet why -A`"
-        }
     }
 }
