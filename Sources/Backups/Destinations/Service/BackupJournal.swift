@@ -2,11 +2,11 @@ import Basics
 import Catalogue
 import Glibc
 import Host
-import HostFiles
+package import HostFiles
 
 /// What a server and the commands on its host tell each other about backups. It works while the
 /// store does not; docs/internals/formats/repository.md. An update blocks.
-struct BackupJournal: Codable, Sendable, Equatable {
+package struct BackupJournal: Codable, Sendable, Equatable {
     /// A command's verification of the repository, which the server has yet to put into the store.
     struct Pending: Codable, Sendable, Equatable {
         let location: String
@@ -30,8 +30,8 @@ struct BackupJournal: Codable, Sendable, Equatable {
     var remote: Findings = Findings()
     var pending: [Pending] = []
     /// The number of the last `martlet backup now`, and of the last that a server has seen.
-    var requested: Int64 = 0
-    var accepted: Int64 = 0
+    package var requested: Int64 = 0
+    package var accepted: Int64 = 0
     var filesAnswer: Answer = Answer(request: 0)
     var repositoryAnswer: Answer = Answer(request: 0)
 
@@ -52,11 +52,23 @@ struct BackupJournal: Codable, Sendable, Equatable {
         return journal
     }
 
+    /// Marks the last request as seen by a server, and returns what the file holds then.
+    package static func acceptRequest(_ directory: DataDirectory) throws -> BackupJournal {
+        let found: BackupJournal = try read(directory)
+        if found.accepted == found.requested { return found }
+        return try update(directory) { $0.accepted = $0.requested }
+    }
+
+    /// Whether the file differs from this journal, or cannot be read. It takes no lock.
+    package func isOutdated(in directory: DataDirectory) -> Bool {
+        (try? Self.read(directory)) != self
+    }
+
     /// Changes the file under a lock, and returns what it holds then.
     @discardableResult
-    static func update(_ directory: DataDirectory, _ change: (inout BackupJournal) -> Void) throws
-        -> BackupJournal
-    {
+    package static func update(
+        _ directory: DataDirectory, _ change: (inout BackupJournal) -> Void
+    ) throws -> BackupJournal {
         let lock: Int32 = unsafe open(directory.path, O_RDONLY | O_DIRECTORY | O_CLOEXEC)
         guard lock >= 0 else { throw Files.failure("cannot open", directory.path) }
         defer { close(lock) }

@@ -62,9 +62,7 @@ package final class BackupService: Sendable {
             guard isOnDuty else { continue }
             do {
                 let seen = try await onThread { [directory] in
-                    let found = try BackupJournal.read(directory)
-                    if found.accepted == found.requested { return found }
-                    return try BackupJournal.update(directory) { $0.accepted = $0.requested }
+                    try BackupJournal.acceptRequest(directory)
                 }
                 journal.withLock { $0 = seen }
                 told = nil
@@ -75,9 +73,8 @@ package final class BackupService: Sendable {
         } while await Pulse.polls.poll(everyMilliseconds: 1_000, until: { hasNews })
     }
 
-    /// Whether the journal's file differs from what was last seen, or cannot be read.
     private var hasNews: Bool {
-        isOnDuty && (try? BackupJournal.read(directory)) != journal.withLock { $0 }
+        isOnDuty && journal.withLock { $0 }.isOutdated(in: directory)
     }
 
     func policy(_ kind: BackupPolicy.Kind, _ settings: BackupSettings) -> BackupPolicy {

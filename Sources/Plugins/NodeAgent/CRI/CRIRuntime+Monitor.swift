@@ -1,7 +1,6 @@
 import AgentCore
 public import Basics
 import CRIClient
-import Glibc
 import Host
 import PodRuntime
 
@@ -17,7 +16,6 @@ extension CRIRuntime: MetricSource {
 extension CRIRuntime {
     /// A shorter outage, such as a restart of the runtime, leaves the node Ready.
     private static let outageMillisecondsMax: UInt64 = 30_000
-    private static let logBytesMax: Int = 10 << 20
 
     public func monitor() async {
         let exits: Watched<Int> = Watched(0)
@@ -121,14 +119,8 @@ extension CRIRuntime {
         state.value.containers.values.contains {
             guard $0.state == .running else { return false }
             let path: String = logPath(sandbox: $0.sandbox, container: $0.name, attempt: $0.attempt)
-            return Self.size(ofLog: path) ?? .max > Self.logBytesMax
+            return RuntimeLog.isDue(path)
         }
-    }
-
-    /// A link leads to a file of the runtime's own, and its size is never over the limit.
-    private static func size(ofLog path: String) -> Int? {
-        var status = stat()
-        return unsafe lstat(path, &status) == 0 ? status.st_size : nil
     }
 
     /// Returns whether it rotated any.
@@ -139,21 +131,11 @@ extension CRIRuntime {
         guard !running.isEmpty else { return false }
         let rotated: [RuntimeContainer]? = try? await host.blocking {
             running.filter {
-                Self.rotate(
+                RuntimeLog.rotate(
                     self.logPath(sandbox: $0.sandbox, container: $0.name, attempt: $0.attempt))
             }
         }
         for container in rotated ?? [] { try? await client.reopenLog(container.id) }
         return rotated?.isEmpty == false
-    }
-
-    /// Returns whether the runtime has to open a new file, also after an earlier request failed.
-    private static func rotate(_ path: String) -> Bool {
-        guard let bytes: Int = size(ofLog: path) else { return true }
-        guard bytes > logBytesMax else { return false }
-        for index in (1...LogFile.rotatedMax).reversed() {
-            try? Files.rename(index == 1 ? path : "\(path).\(index - 1)", to: "\(path).\(index)")
-        }
-        return true
     }
 }
