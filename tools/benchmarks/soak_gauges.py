@@ -58,6 +58,13 @@ def of_kernel(cluster: SoakCluster) -> dict[str, int]:
             "nftables words": len(run(["nft", "--stateless", "list", "ruleset"]).out.split())}
 
 
+def of_containerd(cluster: SoakCluster) -> dict[str, int]:
+    """Counts its records, because the size of its databases shows a leak only late."""
+    ctr = ["ctr", "--address", f"{cluster.directory}/node-1/containerd.sock", "--namespace=k8s.io"]
+    return {f"containerd {kind}": run([*ctr, kind, "list"]).out.count("\n") - 1
+            for kind in ("containers", "content", "images", "leases", "snapshots")}
+
+
 def of_files(top: str, label: str) -> Counter[str]:
     """Grouped by the first two levels, with N for numbers and identifiers."""
     gauges: Counter[str] = Counter()
@@ -81,6 +88,7 @@ def measure(cluster: SoakCluster) -> Counter[str]:
     metrics = {"API": "/metrics"}
     if cluster.has_containers:
         gauges.update(of_kernel(cluster))
+        gauges.update(of_containerd(cluster))
         metrics["node"] = "/api/v1/nodes/node-1/proxy/metrics"
         for folder in HOST_FOLDERS:
             gauges.update(of_files(folder, folder))

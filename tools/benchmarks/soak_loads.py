@@ -107,6 +107,14 @@ def leases(cluster: SoakCluster, names: list[str]) -> None:
     cluster.remove([path])
 
 
+def large_values(cluster: SoakCluster, names: list[str]) -> None:
+    """Writes so much log that the replica takes a snapshot and cuts the log every few rounds."""
+    path = cluster.create(CORE + DEFAULT + "/configmaps", "large", data={"text": "-" * 10**6})
+    for name in names:
+        cluster.ask("PATCH", path, {"data": {"build": name}})
+    cluster.remove([path])
+
+
 def watches(cluster: SoakCluster, names: list[str]) -> None:
     cluster.drop(f"{CORE}/namespaces/{name}/configmaps?watch=1&labelSelector=app%3D{name}"
                  for name in names)
@@ -202,6 +210,7 @@ class Load:
 
 
 LOADS: dict[str, Load] = {load.run.__name__: load for load in [
+    Load(large_values, 40, needs_containers=False),
     Load(jobs, 8, needs_containers=False), Load(rollouts, 2, needs_containers=False),
     Load(namespaces, 3, needs_containers=False), Load(crds, 5, needs_containers=False),
     Load(leases, 500, needs_containers=False), Load(watches, 100, needs_containers=False),
