@@ -366,6 +366,9 @@ class HostTests(unittest.TestCase):
     def test_an_agent_of_the_previous_release(self):
         self.a1.install(PREVIOUS)
         self.write()
+        listing = self.s1.run("martlet", "volume", "list")
+        self.assertIn("default/data", listing.out)
+        self.assertIn("node a1 needs an upgrade to list them", listing.err)
         self.assertIn("claim default/data on a1: saved",
                       self.s1.run("martlet", "backup", "save", "file", "--with-volumes").out)
         self.s1.stop()

@@ -10,7 +10,7 @@ import threading
 import unittest
 from unittest import mock
 
-from cluster import MARTLET, Cluster, wait_for
+from cluster import MARTLET, Cluster, run, wait_for
 from hosts import SWITCH, Lan
 from images import BUSYBOX, require_containerd
 from repository import MOTO, s3_server
@@ -454,6 +454,25 @@ class MixedReleaseTests(unittest.TestCase):
         wait_for("the log grows", lambda: link.stat().st_size > size)
         self.assertEqual(
             cluster.get_json("pod", "old")["status"]["containerStatuses"][0]["containerID"], before)
+
+    def test_only_an_old_servers_rewind_comes_with_a_warning(self):
+        cluster = self.enterContext(contextlib.closing(Cluster(replicas=1, nodes=0)))
+
+        def preview(name):
+            made = wait_for("a write", lambda: cluster.kubectl(
+                "create", "configmap", name, "-o", "jsonpath={.metadata.resourceVersion}"))
+            cluster.kubectl("delete", "configmap", name)
+            done = run([MARTLET, "undo", "-n", "default", "--to", made.out, "--dry-run",
+                        "--kubeconfig", cluster.directory + "/kubeconfig"])
+            self.assertIn(name, done.out)
+            return done.err
+
+        with mock.patch("cluster.MARTLET", PREVIOUS):
+            cluster.up()
+        self.assertIn("also takes back leader locks", preview("before"))
+        cluster.stop()
+        cluster.up()
+        self.assertNotIn("warning", preview("after"))
 
     def test_an_old_agent_works_with_a_new_server(self):
         self.upgrade_hosts(["server", "agent"])
