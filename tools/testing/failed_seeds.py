@@ -24,6 +24,7 @@ REQUEST_COMPARE = "1476690472"
 KUBE_COMPARE = {1480067353: "Service",
                 2122424314: "CustomResourceDefinition,HorizontalPodAutoscaler",
                 876145361: "ControllerRevision,HorizontalPodAutoscaler"}
+NETWORK_CAMPAIGN = "2138717754"
 DRILL = "1 2 16 18 29"
 LIVED_IN_UNDO = "9 282376"
 LIVED_IN_RESTORE = "301988"
@@ -43,6 +44,7 @@ REPLAYS: list[tuple[str, str, Needs]] = [
     ("cluster-fuzz", one_by_one("cluster-fuzz", CLUSTER_FUZZ), "programs"),
     ("controller-compare", f"tools/controller-compare --seed {CONTROLLER_COMPARE}", "clients"),
     ("node-compare", f"tools/node-compare --seed {NODE_COMPARE}", "root"),
+    ("network-campaign", f"tools/network-campaign --seed {NETWORK_CAMPAIGN}", "root"),
     *((f"request-compare {seed}",
        f"{{python}} tools/request-compare --seed {seed} --requests 2000", "clients")
       for seed in REQUEST_COMPARE.split()),

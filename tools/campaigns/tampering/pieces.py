@@ -71,12 +71,13 @@ def of_nftables(items: list[dict[str, Any]]) -> Iterator[Piece]:
 def of_iptables(saved: str) -> Iterator[Piece]:
     for table, lines in re.findall(r"(?ms)^\*(\w+)$(.*?)^COMMIT", saved):
         command = f"iptables -t {table}"
+        # As two commands, the deletion of the chains would fail after a repair of the flush.
+        wipe = f"printf '%s\\n' '*{table}' -F -X COMMIT | iptables-restore --noflush"
         for chain, rule in re.findall(r"(?m)^-A (\S+) (.*)", lines):
             if "MT0" in chain + rule:
                 edits = [f"{command} -I {chain} -j RETURN"] * chain.startswith("MT0")
                 yield Piece("iptables rule", f"{table} {chain} {rule}", [
-                    f"{command} -D {chain} {rule}", f"{command} -F {chain}",
-                    f"{command} -F; {command} -X", *edits])
+                    f"{command} -D {chain} {rule}", f"{command} -F {chain}", wipe, *edits])
 
 
 def of_links(links: list[dict[str, Any]]) -> Iterator[Piece]:
