@@ -18,8 +18,11 @@ package struct BackupContents: Codable, Sendable, Hashable {
 
         /// One line, whatever the names and causes contain.
         func line(saying words: String) -> String {
-            let text: String = "\(subject)\(place.map { " on \($0.node)" } ?? ""): \(words)"
-            return String(
+            Self.oneLine("\(subject)\(place.map { " on \($0.node)" } ?? ""): \(words)")
+        }
+
+        static func oneLine(_ text: String) -> String {
+            String(
                 String.UnicodeScalarView(
                     text.unicodeScalars.map { $0.properties.generalCategory == .control ? " " : $0 }
                 ))

@@ -11,7 +11,7 @@ package enum VolumeMode: String, Codable, Sendable {
     case omitted
     /// File by file, while pods write.
     case live
-    /// Those of each pod as of one instant.
+    /// Those of each namespace as of one instant, or failing that, those of each pod.
     case consistent
 }
 
@@ -39,6 +39,11 @@ package struct VolumeOutcome: Codable, Sendable, Hashable {
     package var bytes: UInt64?
     /// The other volumes on its node that the same pods use.
     package var companions: [String]?
+    /// Copies with the same id are proven to show one instant, whatever their nodes' clocks say.
+    /// Releases up to 0.6 set neither this nor the field below.
+    package var instantID: String?
+    /// Why the copy may show another instant than the rest of its namespace.
+    package var skewReason: String?
 
     package init(state: State, problem: String? = nil, remark: String? = nil) {
         (self.state, self.problem, self.remark) = (state, problem, remark)
