@@ -18,6 +18,7 @@ from test_join import PROCESS, long
 from test_runbooks import blocks
 
 PREVIOUS = os.environ.get("MARTLET_TEST_PREVIOUS")
+RELEASE_0_5 = os.environ.get("MARTLET_TEST_RELEASE_0_5")
 EXTRA_SECONDS = 900 if PREVIOUS else 300
 CLAIM = {"accessModes": ["ReadWriteOnce"], "resources": {"requests": {"storage": "1Mi"}}}
 # Adds a row at each start, and prints how many there are.
@@ -455,6 +456,7 @@ class MixedReleaseTests(unittest.TestCase):
         self.assertEqual(
             cluster.get_json("pod", "old")["status"]["containerStatuses"][0]["containerID"], before)
 
+    @unittest.skipUnless(RELEASE_0_5, "MARTLET_TEST_RELEASE_0_5 names that release's martlet")
     def test_only_an_old_servers_rewind_comes_with_a_warning(self):
         cluster = self.enterContext(contextlib.closing(Cluster(replicas=1, nodes=0)))
 
@@ -467,7 +469,7 @@ class MixedReleaseTests(unittest.TestCase):
             self.assertIn(name, done.out)
             return done.err
 
-        with mock.patch("cluster.MARTLET", PREVIOUS):
+        with mock.patch("cluster.MARTLET", RELEASE_0_5):
             cluster.up()
         self.assertIn("also takes back leader locks", preview("before"))
         cluster.stop()

@@ -13,7 +13,7 @@ from dataclasses import dataclass
 from pathlib import Path
 
 ROOT = Path(__file__).resolve().parents[2]
-COMMIT = "f92ea54a"
+COMMIT = "3ca5dad9"
 DIFFERENCES = Path(__file__).with_name("previous_differences.tsv")
 KINDS = ("corrected result", "reworded message")
 # These test that release's scripts, which build its sources, and not the programs.
@@ -63,9 +63,9 @@ def run(tree: Path, modules: set[str]) -> str:
     """Shows and returns the output. Each module runs in namespaces of its own."""
     binaries = Path(os.environ.get("MARTLET_TEST_BINARIES", ROOT / ".build/release")).absolute()
     environment = {**os.environ, "MARTLET_TEST_BINARIES": str(binaries)}
-    # To those tests, the previous release is 0.4.
+    # To those tests, the previous release is 0.5.
     environment.pop("MARTLET_TEST_PREVIOUS", None)
-    if older := environment.get("MARTLET_TEST_RELEASE_0_4"):
+    if older := environment.get("MARTLET_TEST_RELEASE_0_5"):
         environment["MARTLET_TEST_PREVIOUS"] = older
     lines: list[str] = []
     with subprocess.Popen([sys.executable, "Tests/EndToEnd/run.py", "--modules", *sorted(modules)],

@@ -1,5 +1,5 @@
 #!/bin/bash
-# An upgrade of the package from release 0.4 or 0.5 restarts no pod, and changes no setting.
+# An upgrade of the package from release 0.4 or 0.6 restarts no pod, and changes no setting.
 
 # pack RELEASE JOB PROGRAM: packs the programs with that release's unit, scripts and configuration.
 # They are not static, so they bring busybox and the libraries that the guest lacks.
@@ -33,7 +33,7 @@ prepare() {
     [[ -v MARTLET_TEST_PREVIOUS ]] || tools/build-previous
     need busybox-static
     pack 0.4 "$2" "${MARTLET_TEST_RELEASE_0_4:-.build/previous-0.4/martlet}"
-    pack 0.5 "$2" "${MARTLET_TEST_PREVIOUS:-.build/previous/martlet}"
+    pack 0.6 "$2" "${MARTLET_TEST_PREVIOUS:-.build/previous/martlet}"
 }
 
 inhibitors() { systemd-inhibit --list | awk '/Martlet/ { count++ } END { print count + 0 }'; }
@@ -69,5 +69,5 @@ upgrade_from() {
 
 check() {
     upgrade_from 0.4 0 /burstable/pod
-    upgrade_from 0.5 1 -burstable-pod
+    upgrade_from 0.6 1 -burstable-pod
 }
