@@ -258,6 +258,9 @@ class EarlierReleaseTests(unittest.TestCase):
     def test_a_backup_of_0_5_restores(self):
         self.restore("0.5.tar.xz")
 
+    def test_a_backup_of_0_6_restores(self):
+        self.restore("0.6.tar.xz")
+
     def restore(self, archive):
         folder = pathlib.Path(self.enterContext(tempfile.TemporaryDirectory()))
         run(["tar", "--no-same-owner", "-xf", str(ARCHIVES / archive)], cwd=folder)

@@ -16,7 +16,8 @@ from testing import previous_tests
 RECORDS = sorted((pathlib.Path(__file__).parent / "releases").glob("*.txt"))
 FROZEN = {"0.3": "40f9d92c24ff391d7d5f7d833cd50d0cef705d2edf30d90822879d25567a7322",
           "0.4": "7cf5c62ca427aed600f105289a6cebcc21c44642243a5256bf83d1ece9331905",
-          "0.5": "eff81908580d24facc2731036bbeb7c7dd466a070a47bf5e499f88aa03d54c4b"}
+          "0.5": "eff81908580d24facc2731036bbeb7c7dd466a070a47bf5e499f88aa03d54c4b",
+          "0.6": "f753b16707b2e5bd27fd47798d4c1c9558b47bd74f0bbc92170f077fc51a9d80"}
 COMMAND_KINDS = {"command", "option", "flag", "positional", "default", "value"}
 
 

@@ -121,12 +121,14 @@ class Release04Tests(Release03Tests):
 
 class Release05Tests(Release03Tests):
     release = "0.5"
+    standard_class = "d4f46c76-078d-4695-a185-a7df3d21a01a"
+    extends_pod_tokens = ""
 
     def check_features(self, cluster):
         super().check_features(cluster)
         standard = cluster.get_json("storageclass", "standard")
         self.assertEqual((standard["metadata"]["uid"], standard["provisioner"]),
-                         ("d4f46c76-078d-4695-a185-a7df3d21a01a", "martlet.io/local-path"))
+                         (self.standard_class, "martlet.io/local-path"))
         own = run([MARTLET, "--version"]).out.split()[1]
         wait_for("the node's new release", lambda: own == cluster.get_json(
             "node", "node-1")["metadata"]["annotations"]["martlet.io/release"])
@@ -135,7 +137,7 @@ class Release05Tests(Release03Tests):
             return run([MARTLET, "config", *words, "--data-dir", cluster.directory]).out.strip()
 
         # The stored settings take a change, and the upgrade itself has made none.
-        self.assertEqual(config("get", "extend-pod-tokens"), "")
+        self.assertEqual(config("get", "extend-pod-tokens"), self.extends_pod_tokens)
         config("set", "history-retention", "7h")
         self.assertEqual(config("get", "history-retention"), "7h")
         stored, for_hosts = (json.loads(cluster.etcdctl(
@@ -166,3 +168,9 @@ class Release05Tests(Release03Tests):
         # A replica that rejected its seal or its cluster version would have made a new file.
         self.assertEqual([file.stat().st_ino for file in files],
                          [os.fstat(file.fileno()).st_ino for file in opened])
+
+
+class Release06Tests(Release05Tests):
+    release = "0.6"
+    standard_class = "b1c4c430-635d-41d3-9b4d-c2672ffdb808"
+    extends_pod_tokens = "true"

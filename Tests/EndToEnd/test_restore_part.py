@@ -350,7 +350,7 @@ class FileTests(unittest.TestCase):
         self.assertEqual((self.folder / "files/word").read_text(), "second")
 
     def test_6_backups_of_earlier_releases(self):
-        for release in "0.3", "0.4", "0.5":
+        for release in "0.3", "0.4", "0.5", "0.6":
             folder = self.folder / release
             folder.mkdir()
             run(["tar", "--no-same-owner", "-xf", str(ARCHIVES / f"{release}.tar.xz"),
