@@ -1,6 +1,6 @@
 /// The versions that Martlet reports.
 public enum MartletVersion {
-    public static let own = "0.6.0"
+    public static let own = "0.7.0"
     /// The Kubernetes API level that is served.
     public static let kubernetes = "1.36.1"
     /// The etcd API level that is served.
