@@ -117,6 +117,14 @@ class TarballTests(unittest.TestCase):
         keys = self.inside("martlet-dump", "/var/lib/martlet/replica-1", "keys", "/registry/")
         self.assertIn("/registry/namespaces/default", keys.out)
 
+    def test_the_image_and_the_tarball_have_the_pages_that_messages_cite(self):
+        cited = run(["grep", "-aoE", r"docs/[a-z/-]+\.md", str(self.unpacked / "martlet")]).out
+        self.assertIn("docs/runbooks/lost-quorum.md", cited)
+        for share in self.root / "usr/share", self.root / "usr/local/share":
+            for name in "html/index.html", *cited.split():
+                self.assertTrue((share / "doc/martlet" / name).is_file(), name)
+            self.assertTrue((share / "man/man1/martlet-undo.1.gz").is_file())
+
     def test_the_application_of_the_readme(self):
         self.kubectl("apply", "-f", str(self.unpacked / "two-tier.yaml"))
         curl = ["curl", "-sm", "5", "-H", "Host: localhost", "http://192.0.2.1/"]

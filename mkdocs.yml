@@ -1,0 +1,163 @@
+# The manual as a site; tools/docs builds it. It loads nothing from the network, and works from disk.
+site_name: Martlet
+site_dir: .build/site
+hooks: [tools/manual/hooks.py]
+watch: [README.md, CHANGELOG.md, SECURITY.md]
+plugins: [meta, search, offline]
+exclude_docs: "*.dot"
+extra:
+  polyfills: [assets/iframe-worker.js]
+theme:
+  name: material
+  font: false
+  features: [navigation.tabs, navigation.sections, navigation.footer, navigation.prune, content.code.copy]
+markdown_extensions:
+  - pymdownx.superfences
+  - toc:
+      permalink: true
+      # The same anchors as in a checkout.
+      slugify: !!python/object/apply:pymdownx.slugs.slugify {kwds: {case: lower}}
+validation:
+  omitted_files: warn
+  absolute_links: warn
+  unrecognized_links: warn
+  anchors: warn
+
+# Their indexes list these.
+not_in_nav: |
+  internals/decisions/
+  internals/formats/
+nav:
+  - Start:
+      - README.md
+      - overview.md
+      - Quick start: quick-start.md
+      - guides/install.md
+      - known-issues.md
+      - Tutorials:
+          - tutorials/store.md
+          - tutorials/helm.md
+          - tutorials/why.md
+          - tutorials/hosts.md
+  - Guides:
+      - Local clusters:
+          - guides/local-clusters.md
+          - guides/from-kind.md
+          - guides/ci.md
+      - Applications:
+          - guides/images.md
+          - guides/networking.md
+          - guides/volumes.md
+      - Find and undo mistakes:
+          - guides/why.md
+          - guides/history.md
+          - guides/dashboard.md
+          - guides/troubleshooting.md
+      - Operations:
+          - guides/hosts.md
+          - guides/host-networks.md
+          - guides/users.md
+          - guides/backups.md
+          - guides/restore-a-part.md
+          - runbooks/restore-cluster.md
+          - guides/upgrade.md
+      - The store:
+          - guides/store.md
+          - guides/dump.md
+          - runbooks/change-members.md
+          - runbooks/lost-quorum.md
+          - runbooks/full-disk.md
+          - runbooks/corrupt-disk.md
+          - runbooks/move-from-etcd.md
+  - Reference:
+      - Commands and configuration:
+          - reference/commands.md
+          - reference/local-clusters.md
+          - guides/without-root.md
+          - reference/remembered-flags.md
+          - guides/settings.md
+          - exit-codes.md
+      - Kubernetes API:
+          - kubernetes-support.md
+          - reference/api.md
+          - guides/apply.md
+          - guides/custom-resources.md
+          - reference/admission.md
+          - reference/cel.md
+          - reference/aggregation.md
+          - reference/limits.md
+      - Workloads and nodes:
+          - reference/workloads.md
+          - reference/scheduler.md
+          - reference/node.md
+          - guides/node-resources.md
+          - guides/containers.md
+          - guides/registries.md
+          - guides/containerd.md
+          - guides/storage.md
+          - guides/move-a-volume.md
+          - guides/shutdown.md
+          - reference/streams.md
+      - Network:
+          - reference/network.md
+          - guides/services.md
+          - guides/ingress.md
+          - guides/network-policies.md
+          - reference/ingress.md
+          - guides/ingress-nginx.md
+          - reference/network-memory.md
+      - Access:
+          - security.md
+          - reference/access.md
+          - guides/access.md
+          - reference/fairness.md
+          - reference/node-gate.md
+      - Health and recovery:
+          - reference/health.md
+          - reference/findings.md
+          - reference/metrics.md
+          - reference/history.md
+      - The store:
+          - etcd-differences.md
+          - etcd-flags.md
+          - reference/raft-fuzz.md
+          - runbooks/run-on-etcd.md
+      - Swift:
+          - reference/libraries.md
+          - tutorials/plugin.md
+      - Releases and results:
+          - changelog.md
+          - guides/platforms.md
+          - conformance.md
+          - PERFORMANCE.md
+          - performance/cluster.md
+          - performance/real.md
+          - performance/kubernetes.md
+          - performance/store.md
+          - performance/soak.md
+  - Internals:
+      - internals/README.md
+      - internals/architecture.md
+      - internals/glossary.md
+      - internals/contributing.md
+      - Tests:
+          - internals/testing.md
+          - internals/simulator.md
+          - internals/mutants.md
+          - internals/lived-in.md
+          - internals/benchmarks.md
+      - The store:
+          - internals/store/requests.md
+          - internals/store/durability.md
+          - internals/store/membership.md
+          - internals/store/availability.md
+          - internals/etcd-edge-cases.md
+          - internals/formats/README.md
+      - Plugins:
+          - internals/threads.md
+          - internals/object-cache.md
+          - internals/api-server.md
+          - internals/controllers.md
+          - internals/agent.md
+          - internals/streams.md
+          - internals/network.md
