@@ -12,11 +12,12 @@ from cluster import ROOT, run
 sys.path.insert(0, str(ROOT / "tools"))
 
 from campaigns.drills.site import NotYet
+from campaigns.lived_in.album import Contents
 from campaigns.lived_in.client import PASSWORD, Client
 from campaigns.lived_in.diagnosing import place_of
 from campaigns.lived_in.edits import random_patch
 from campaigns.lived_in.ledger import ACCOUNTS, OPENING_BALANCE, Verdict, disagreements
-from campaigns.lived_in.plan import LAPSES, SLIPS, WRECKS, generate
+from campaigns.lived_in.plan import LAPSES, SLIPS, WRECKS, generate, overlap
 
 PLANS = [generate(seed) for seed in range(-5, 300)]
 
@@ -24,7 +25,7 @@ PLANS = [generate(seed) for seed in range(-5, 300)]
 class PlanTests(unittest.TestCase):
     def test_another_process_gets_the_same_plan_from_a_seed(self):
         listed = run([f"{ROOT}/tools/lived-in", "--campaign", "undo", "--seed", "7", "--list"])
-        self.assertEqual(listed.out.splitlines(), list(map(str, generate(7))))
+        self.assertEqual(listed.out.splitlines(), list(map(str, [*generate(7), overlap(7)])))
 
     def test_every_plan_has_the_dangerous_cases(self):
         for plan in PLANS:
@@ -78,6 +79,27 @@ class WhyCampaignTests(unittest.TestCase):
         self.assertEqual(place({"candidates": [{"image": {}}, {"revision": 7}]}), "candidate 2")
         self.assertIsNone(place({"revision": 6, "candidates": [{"revision": 8}]}))
         self.assertIsNone(place_of(7, []))
+
+
+class AlbumTests(unittest.TestCase):
+    @staticmethod
+    def copied(rows, files, second=0):
+        """An album whose volumes were copied after so many rows and files."""
+        logs = [list(range(rows)), list(range(second))]
+        return Contents(logs, {str(n): [n - 1] if n else [] for n in range(files)}, logs[0])
+
+    def test_only_copies_of_one_instant_pass(self):
+        for rows, files in itertools.product(range(6), repeat=2):
+            losses = list(self.copied(rows, files).losses([], []))
+            self.assertEqual(not losses, files in (rows, rows + 1), (rows, files))
+
+    def test_a_lost_photo_and_a_returned_accident_are_named(self):
+        self.assertEqual(list(self.copied(3, 3).losses(range(3), [3])), [])
+        [loss] = self.copied(3, 3).losses(range(4), [])
+        self.assertIn("have no row: 3", loss)
+        for album in self.copied(4, 3), self.copied(3, 4), self.copied(3, 3, second=4):
+            [loss] = album.losses(range(3), [3])
+            self.assertIn("has the accident", loss)
 
 
 class Model(Client):

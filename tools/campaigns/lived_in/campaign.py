@@ -16,7 +16,7 @@ DECLARED = (
     "configmap/settings configmap/patroni secret/logins secret/db service/web service/db"
     " deployment/web statefulset/db ingress/web networkpolicy/web networkpolicy/db"
     " networkpolicy/default-deny pvc/files pvc/data-db-0 pvc/data-db-1 job/seed cronjob/visit"
-    " keyring/main")
+    " keyring/main statefulset/index pvc/photos pvc/rows-index-0 pvc/rows-index-1")
 
 
 def declared(cluster: LivedIn) -> Json:
@@ -75,12 +75,16 @@ def play(cluster: LivedIn, step: Round) -> None:
         cluster.stop_for(step.days)
     line = f"martlet undo {undo_arguments(cluster, step, good)} --restart --yes"
     cluster.must(step.undoer, line)
+    require_as_before(cluster, wanted, f"the {step.undoer}'s `{line}`")
+    database.catch_up()
 
+
+def require_as_before(cluster: LivedIn, wanted: Json, undo: str) -> None:
+    """Raises Finding unless the check passes, and the editor's objects are the wanted ones."""
     faults = cluster.settled_check().faults
     if not faults:
         found = declared(cluster)
         faults = [f"{name} is {found.get(name, 'missing')}, and was {value}"
                   for name, value in wanted.items() if found.get(name) != value]
     if faults:
-        raise Finding(f"the {step.undoer}'s `{line}` exits with 0, but " + "; ".join(faults))
-    database.catch_up()
+        raise Finding(f"{undo} exits with 0, but " + "; ".join(faults))

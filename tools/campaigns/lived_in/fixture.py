@@ -30,6 +30,7 @@ from campaigns.drills.workloads import existing
 from wrong_clock import clock_library
 
 from campaigns.lived_in import parts
+from campaigns.lived_in.album import Album
 from campaigns.lived_in.client import HOLDERS, PASSWORD, Client
 from campaigns.lived_in.database import Database
 from campaigns.lived_in.ledger import Verdict, disagreements
@@ -47,6 +48,8 @@ class LivedIn:
         self.days_ahead = 0
         self.client = Client(lambda: [host.address for host in self.nodes], self.now)
         self.database = Database(site, self.items)
+        self.album = Album(site, self.client)
+        self.has_album = False
         self.repository = site.shared / "repository"
         self.password_file = site.shared / "repository.password"
         self.editor_kubeconfig = site.shared / "editor.kubeconfig"
@@ -130,10 +133,14 @@ class LivedIn:
     def install(self) -> None:
         """Installs the applications, and returns when they serve."""
         self.deploy()
+        self.must("editor", f"helm install album {shlex.quote(str(parts.ALBUM_CHART))} -f -",
+                  json.dumps(parts.values()))
+        self.has_album = True
         self.fill()
+        self.site.until("the album takes no photo", self.album.add)
 
     def deploy(self) -> None:
-        """Creates the applications' objects."""
+        """Creates the objects of all applications but the album."""
         for host in self.nodes:
             self.import_image(host)
         apply = "kubectl apply --validate=false -f -"
@@ -251,7 +258,7 @@ class LivedIn:
 
         def look() -> None:
             nonlocal verdict
-            verdict = self.client.look()
+            verdict = self.client.look() + (self.album.look() if self.has_album else Verdict())
             require(verdict.losses or not verdict.faults)
 
         # The last verdict has the reasons.
@@ -265,14 +272,14 @@ class LivedIn:
         try:
             self.settle()
         except Finding as unrest:
-            last = self.check(0)
-            return Verdict(last.losses, [*last.outages, str(unrest)], last.breaches)
+            return self.check(0) + Verdict(outages=[str(unrest)])
         return self.check()
 
     def restored_to(self, instant: float) -> None:
         """Forgives what was acknowledged after a backup's instant. Call it while the shop is down,
         because it also forgives the transfers since the restore."""
         self.client.ledger = self.client.ledger.until(instant)
+        self.album.restored_to(instant)
 
     def compare(self, truth: Verdict) -> list[str]:
         """Where Martlet's own reports contradict that verdict."""

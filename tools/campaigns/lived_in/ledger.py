@@ -108,6 +108,10 @@ class Verdict:
     def faults(self) -> list[str]:
         return [*self.losses, *self.outages, *self.breaches]
 
+    def __add__(self, other: "Verdict") -> "Verdict":
+        return Verdict([*self.losses, *other.losses], [*self.outages, *other.outages],
+                       [*self.breaches, *other.breaches])
+
 
 def disagreements(truth: Verdict, failed_checks: Sequence[str],
                   findings: Sequence[str]) -> list[str]:

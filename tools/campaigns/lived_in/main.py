@@ -20,9 +20,9 @@ from cluster import MARTLET
 from campaigns.drills.ledger import Finding
 from campaigns.drills.site import PREVIOUS
 
-from campaigns.lived_in import campaign, diagnosing, parts, restoring, upgrading
+from campaigns.lived_in import campaign, diagnosing, overlapping, parts, restoring, upgrading
 from campaigns.lived_in.fixture import LivedIn, lived_in
-from campaigns.lived_in.plan import generate
+from campaigns.lived_in.plan import generate, overlap
 
 # With --parse, this exit code tells tools/lived-in that the arguments ask for a cluster.
 NEEDS_CLUSTER = 10
@@ -97,6 +97,8 @@ def run_cluster(options: argparse.Namespace) -> int:
             for number, step in enumerate(generate(options.seed), 1):
                 print(f"round {number}: {step}", flush=True)
                 campaign.play(cluster, step)
+            print(f"last round: {overlap(options.seed)}", flush=True)
+            overlapping.play(cluster, overlap(options.seed))
         else:
             code = run_command(cluster, options.command)
         verdict = cluster.settled_check()
@@ -116,7 +118,7 @@ def main() -> int:
         print(restoring.generate(options.seed))
         return 0
     if options.list:
-        print(*generate(options.seed), sep="\n")
+        print(*generate(options.seed), overlap(options.seed), sep="\n")
         return 0
     if os.geteuid() != 0:
         sys.exit("tools/lived-in needs root")

@@ -17,6 +17,7 @@ from campaigns.lived_in.ledger import ACCOUNTS, OPENING_BALANCE
 
 HERE = Path(__file__).resolve().parent
 CHART = HERE / "chart"
+ALBUM_CHART = HERE / "album-chart"
 IMAGE = "lived-in.test/programs:1"
 HELM = os.environ.get("MARTLET_TEST_HELM", "helm")
 POSTGRES = max(Path("/usr/lib/postgresql").glob("*/bin"), default=None)

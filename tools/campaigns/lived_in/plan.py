@@ -97,3 +97,20 @@ def generate(seed: int) -> list[Round]:
                             rng.randint(2, 9) if group is stopped else 0, undoer, rng.choice(ways)))
     rng.shuffle(rounds)
     return rounds
+
+
+@dataclass(frozen=True)
+class Overlap:
+    """Two Helm upgrades run at once, and that of `web` is undone."""
+
+    # The release whose upgrade begins first.
+    first: str
+    undoer: User
+
+    def __str__(self) -> str:
+        return f"two Helm upgrades at once, {self.first} first, undo by the {self.undoer} (change)"
+
+
+def overlap(seed: int) -> Overlap:
+    """The round that follows those of `generate`."""
+    return Overlap("album" if seed % 2 else "web", "administrator" if seed // 2 % 2 else "editor")

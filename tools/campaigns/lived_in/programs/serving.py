@@ -1,4 +1,4 @@
-"""What the pods' programs share: a server of JSON, and a client of the Kubernetes API."""
+"""What the pods' programs share: a server and a client of JSON, and a Kubernetes client."""
 
 import http.client
 import json
@@ -6,6 +6,7 @@ import os
 import signal
 import ssl
 from collections.abc import Callable, Mapping
+from contextlib import closing
 from http.server import BaseHTTPRequestHandler, ThreadingHTTPServer
 from pathlib import Path
 from typing import Any
@@ -35,6 +36,27 @@ def serve(routes: Mapping[str, Callable[..., object]]) -> None:
             self.wfile.write(body)
 
     ThreadingHTTPServer(("", 8080), Handler).serve_forever()
+
+
+def call(service: str, path: str, timeout: float = 5, **fields: object) -> Any:
+    """Asks a program that uses `serve`. Raises OSError for any failure."""
+    try:
+        with closing(http.client.HTTPConnection(service, timeout=timeout)) as connection:
+            connection.request("POST", path, json.dumps(fields).encode())
+            response = connection.getresponse()
+            answer = json.load(response)
+    except (OSError, ValueError, http.client.HTTPException) as error:
+        raise OSError(f"{service}{path}: {error!r}") from None
+    if response.status != 200:
+        raise OSError(f"{service}{path}: {answer}")
+    return answer
+
+
+def write_whole(path: Path, text: str) -> None:
+    """Neither a reader nor a copy of the volume sees a part of the text."""
+    draft = path.with_suffix(".draft")
+    draft.write_text(text)
+    draft.replace(path)
 
 
 class Api:
