@@ -48,6 +48,43 @@ extension TestCluster {
 }
 
 struct StorageTests {
+    @Test(arguments: ["old", "bystander"])
+    func `A swapped volume waits for the old pods, and then its lock goes back`(holder: String)
+        throws
+    {
+        var cluster = TestCluster.storage(local: false)
+        for name: JSON in ["old", "bystander"] {
+            let json: JSON = [
+                "metadata": ["name": name, "namespace": "default", "uid": name],
+                "spec": ["nodeName": "n1"], "status": ["phase": "Running"],
+            ]
+            cluster.put(Object(kind: .pod, json: json))
+        }
+        let annotations: JSON = ["leader": .string(holder), "optime": "9"]
+        cluster.create(.configMap, ["metadata": ["name": "lock", "annotations": annotations]])
+        cluster.addVolume("v", "2Gi", ["claimRef": ["namespace": "default", "name": "data"]])
+        var volume = try #require(cluster.get(.persistentVolume, "v", in: ""))
+        volume.setAnnotation(
+            "martlet.io/swap-hold",
+            """
+            {"pods": {"old": "old"}, "locks": [{"kind": "ConfigMap",
+             "metadata": {"name": "lock", "annotations": {"optime": "1"}}}]}
+            """)
+        cluster.put(volume)
+        cluster.addClaim("data")
+        cluster.addUser("new", of: "data")
+        cluster.settle()
+        #expect(cluster.storagePhases(.persistentVolumeClaim) == ["Bound"])
+        #expect(cluster.get(.pod, "new")?.spec["nodeName"] == nil)
+        var old = try #require(cluster.get(.pod, "old"))
+        old.json["status"] = ["phase": "Failed"]
+        cluster.put(old)
+        cluster.wait(seconds: 15)
+        #expect(cluster.get(.pod, "new")?.spec["nodeName"] != nil)
+        #expect(
+            cluster.get(.configMap, "lock")?.annotation("optime") == (holder == "old" ? "1" : "9"))
+    }
+
     @Test func `An attributes class is kept until no volume or claim names it`() {
         var cluster = TestCluster.storage(local: false)
         let attributes: JSON = [

@@ -89,6 +89,37 @@ import Testing
         #expect(result.annotation("leader") == (hasData ? "db-0" : "db-1"))
     }
 
+    @Test func `Each volume waits for the pods of all swapped claims`() throws {
+        let (first, second) = (try storage("a"), try storage("b"))
+        let saved = [first.claim, first.volume, second.claim, second.volume]
+        let pods = try [pod("pa", using: ["a"]), pod("pb", using: ["b"]), pod("web", using: [])]
+        let outcome = try restore(PartRestore(shop, as: shop), saved: saved, now: saved + pods)
+        for name in ["new-a", "new-b"] {
+            let hold = try #require(try outcome.written(name).annotation("martlet.io/swap-hold"))
+            let expected: JSON = ["pa": .string(pods[0].uid), "pb": .string(pods[1].uid)]
+            #expect(try JSON.parse(hold)["pods"] == expected)
+        }
+    }
+
+    @Test func `A lock follows claims only if no member keeps its data`() throws {
+        func lock(_ name: String, of scope: String, _ key: String) throws -> Object {
+            try make(.configMap, name).edited {
+                $0.setLabel("scope", scope)
+                $0.setAnnotation(key, "db-0")
+            }
+        }
+        let pods = try [pod("db-0", using: ["a"]), pod("db-1", using: ["b"])]
+        let locks = try [
+            lock("leader", of: "db", "leader"), lock("config", of: "db", "initialize"),
+            lock("other", of: "blog", "initialize"),
+        ]
+        func following(_ claims: Set<String>) -> [String] {
+            PartRestore.locks(following: claims, saved: pods + locks, pods: pods).map(\.name)
+        }
+        #expect(following(["a", "b"]) == ["leader", "config"])
+        #expect(following(["a"]) + following(["b"]) == [])
+    }
+
     @Test func `Data that has no trash is not replaced`() throws {
         let (claim, volume) = try storage("data")
         let foreign = volume.edited { $0.setAnnotation("pv.kubernetes.io/provisioned-by", "csi") }

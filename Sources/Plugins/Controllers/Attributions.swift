@@ -70,6 +70,12 @@ extension ClaimBinder {
     }
 }
 
+extension SwapHolds {
+    func attribution(for kind: ResourceKind) -> Attribution {
+        .account("persistent-volume-binder")
+    }
+}
+
 extension VolumeLifecycle {
     func attribution(for kind: ResourceKind) -> Attribution {
         .account("persistent-volume-binder")

@@ -69,6 +69,7 @@ final class Rewinder {
             outcome.add(.delete(object), identity: shown.json.bytes())
         }
         writeReturns()
+        holdSwappedVolumes()
         keepSurvivors()
         nameClaimsInUse()
         nameIdleExclusions()

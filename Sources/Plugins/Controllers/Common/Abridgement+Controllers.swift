@@ -1,6 +1,7 @@
 import AddressRecords
 import Documents
 import GatewayKinds
+import Journal
 import Kinds
 import ObjectCache
 import Objects
@@ -35,6 +36,7 @@ extension Abridgement {
                 || (name == AddressPool.name && namespace == AddressPool.namespace)
                 || ObjectReference(kind, namespace: namespace, name: name)
                     == BootstrapTokenController.key
+                || isLeaderLock(configMap: stored)
         }
         guard kind == .secret else { return false }
         if namespace == BootstrapToken.namespace, name.hasPrefix(BootstrapToken.namePrefix) {
@@ -43,5 +45,16 @@ extension Abridgement {
         let scanner = JSONScanner(bytes: stored.value)
         return scanner.member("type", at: StoredValue.headerBytes).flatMap(scanner.value(at:))
             == .string(TokenSecretController.type)
+    }
+
+    /// `SwapHolds` writes these.
+    private static func isLeaderLock(configMap stored: StoredValue) -> Bool {
+        let scanner = JSONScanner(bytes: stored.value)
+        guard let metadata = scanner.member("metadata", at: StoredValue.headerBytes),
+            let annotations = scanner.member("annotations", at: metadata).flatMap(
+                scanner.value(at:))
+        else { return false }
+        return LeaderLock.isIn(
+            Object(kind: .configMap, json: ["metadata": ["annotations": annotations]]))
     }
 }

@@ -134,7 +134,7 @@ struct ClaimBinder: Reconciler {
 
     private func bind(_ claim: Object, to volume: Object) -> Plan {
         var taken = CoreV1.PersistentVolume(VolumeRules.reserving(volume, for: claim))
-        taken.enter("Bound")
+        taken.enter("Bound", message: SwapHolds.message(for: volume))
         var bound = CoreV1.PersistentVolumeClaim(claim)
         if bound.spec.volumeName.isEmpty {
             bound.spec.volumeName = volume.name

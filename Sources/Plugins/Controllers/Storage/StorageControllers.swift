@@ -6,6 +6,7 @@ public enum StorageControllers {
         let always: [any Reconciler] = [
             ClaimBinder(provisionsLocally: localStorage), VolumeLifecycle(), ClaimProtection(),
             AttributesClassProtection(), EphemeralVolumes(), VolumeAttacher(), AttachedVolumes(),
+            SwapHolds(),
         ]
         return localStorage ? always + [LocalProvisioner()] : always
     }

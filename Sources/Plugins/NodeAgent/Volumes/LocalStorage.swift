@@ -104,7 +104,12 @@ package struct LocalStorage: Sendable {
         if let node = Self.provisionedNode(volume), node != nodeName {
             throw failure(volume, "is on the node \(node)")
         }
-        guard VolumeHold.holder(of: volume) == nil else { throw failure(volume, "is being moved") }
+        guard VolumeHold.holder(of: volume) == nil else {
+            let isMove: Bool = volume.annotation("martlet.io/swap-hold") == nil
+            throw failure(
+                volume,
+                isMove ? "is being moved" : "waits for all pods with an earlier volume to stop")
+        }
         if spec.local.exists {
             do {
                 let name: String = "the search for the directory of \(volume.name)"

@@ -50,7 +50,10 @@ struct PodVolumes: Sendable {
             let volume: Object? = view.object(.persistentVolume, "", typed.spec.volumeName)
             if let volume, typed.status.phase == "Bound" {
                 if VolumeHold.holder(of: volume) != nil {
-                    throw .final(subject + " is being moved")
+                    throw .final(
+                        volume.annotation("martlet.io/swap-hold") == nil
+                            ? subject + " is being moved"
+                            : subject + " waits for all pods with an earlier volume to stop")
                 }
                 restrict(to: volume, profile)
             } else if binds {

@@ -1,4 +1,5 @@
 import Documents
+import Journal
 import Kinds
 import Objects
 import Rewinding
@@ -42,7 +43,11 @@ extension StateReader {
                         + " their data, delete it first, and it returns as it was saved")
             }
             var subject: Subject = restore.subject(name, then: then, now: now, at: past.newest)
-            guard subject.mayNeedRewind || rewind.newVolumes[name] != nil else { continue }
+            // A lock that is still as it was saved may change while the old pods stop.
+            guard
+                subject.mayNeedRewind || rewind.newVolumes[name] != nil
+                    || then.map(LeaderLock.isIn) == true
+            else { continue }
             if let now, !subject.edits.isEmpty {
                 subject = restore.subject(
                     name, then: then, now: now, at: past.newest,
@@ -53,7 +58,20 @@ extension StateReader {
             }
             try await add(subject)
         }
+        if restore.source.kind != .namespace, !restore.isCopy { try await addLocks(of: part) }
         return nodes
+    }
+
+    /// Adds the leader locks that go back with restored claims. Their other fields stay.
+    private func addLocks(of part: SavedPart) async throws(APIError) {
+        let pods: [Object] = try await past.objects(.pod, in: part.restore.target.home)
+        let claims = Set(part.volumes.keys)
+        for lock in PartRestore.locks(following: claims, saved: part.objects, pods: pods) {
+            let name = ObjectName(lock)
+            guard takes(name), let now = try await object(name, at: past.newest) else { continue }
+            let then: Object = LeaderLock.copy(from: lock, to: now)
+            try await add(part.restore.subject(name, then: then, now: now, at: past.newest))
+        }
     }
 
     /// Names the cluster-wide objects that the restored Helm releases have lost.

@@ -17,7 +17,9 @@ extension Rewinder {
         if subject.isNamed { claim.metadata = now.metadata }
         claim.asClaim.spec.resources = now.asClaim.spec.resources
         var pods: [Object] = users(of: subject.name)
-        if let old: Object = volume(of: now), VolumeHold.holder(of: old) != nil {
+        if let old: Object = volume(of: now), VolumeHold.holder(of: old) != nil,
+            rewind.newVolumes[subject.name]?.isMove == true || old.annotation(Self.holdKey) == nil
+        {
             // This changes nothing, but makes the commit fail if the hold has ended.
             outcome.add(.update(old, over: old), identity: [])
             pods.removeAll { CoreV1.Pod($0).spec.nodeName.isEmpty }
