@@ -25,10 +25,12 @@ struct SimulatedYear {
         /// By claim.
         let pieces: [Int: Int]
         let torn: Set<Int>
+        /// Whether the two pods were paused at different instants.
+        let isApart: Bool
     }
 
     private static let day: Int64 = 86_400
-    /// The claims 0 and 1 belong to one pod. Claim 2 is on another node.
+    /// The claims 0 and 1 belong to one pod. Claim 2, of the same namespace, is on another node.
     private static let places = ["a", "a", "b"].enumerated().map {
         VolumePlace(node: $1, name: "v\($0)")
     }
@@ -52,6 +54,9 @@ struct SimulatedYear {
     private var awayUntil: Int64 = 0
     private var fullUntil: Int64 = 0
     private var tornUntil: Int64 = 0
+    private var apartUntil: Int64 = 0
+    /// How often a plan has passed over a good copy to keep the namespace together.
+    private(set) var setbacks = 0
     private(set) var counts: [BackupAction.Step: Int] = [:]
 
     private var now: WallTime { WallTime(seconds: time + skew) }
@@ -119,6 +124,7 @@ struct SimulatedYear {
         case 13...40:
             serial += 1
             current[random.below(3)] = serial
+        case 41: apartUntil = min(until, time + 3 * Self.day)
         default: break
         }
     }
@@ -143,6 +149,7 @@ struct SimulatedYear {
             folder = [make()]
         }
         for server in planners.indices where lostUntil[server] <= time { try serve(as: server) }
+        try checkRestorePlan()
         guard health().isHealthy, let newest = stored.last else { return }
         try require(
             (0..<3).allSatisfy { isGood($0, in: newest, isBad: \.isDetected) },
@@ -157,6 +164,39 @@ struct SimulatedYear {
         try require(
             pieces.values.allSatisfy { $0.unread <= 31 * Self.day },
             "data is unread for over a month")
+    }
+
+    /// Compares what a restore of the namespace would take with the truth.
+    private mutating func checkRestorePlan() throws {
+        let plan = catalogue.restorePlan(.namespace)
+        let sources: [Stored?] = Self.places.map { place in
+            let id = plan.choices.first { $0.place == place }?.source.id
+            return stored.last { $0.item.id == id }
+        }
+        func isUsable(_ claim: Int, _ backup: Stored?) -> Bool {
+            backup.map { isGood(claim, in: $0, isBad: \.isDetected) } == true
+        }
+        let ids = Set(sources.map { $0?.item.id })
+        if plan.lacking.isEmpty, plan.skews.isEmpty, !stored.isEmpty,
+            plan.choices.allSatisfy({ $0.copy.verdict == .good })
+        {
+            try require(
+                ids.count == 1 && sources[0]?.isApart == false
+                    && (0..<3).allSatisfy { isUsable($0, sources[$0]) },
+                "a restore is not of one instant, and does not say so")
+        }
+        // Until a damaged repository has been surveyed, its intact copies do not count as good.
+        guard findings.fault == nil else { return }
+        for claim in 0..<3 where !isUsable(claim, sources[claim]) {
+            try require(!stored.contains { isUsable(claim, $0) }, "a restore misses a good copy")
+        }
+        let recent = stored.reversed().drop { one in !(0..<3).contains { isUsable($0, one) } }
+        guard let newest = recent.first?.item,
+            let whole = recent.prefix(while: { abs(newest.time - $0.item.time) <= 2 * Self.day })
+                .first(where: { one in (0..<3).allSatisfy { isUsable($0, one) } })
+        else { return }
+        try require(ids == [whole.item.id], "a restore misses the newest whole backup")
+        if whole.item != newest { setbacks += 1 }
     }
 
     private func health() -> BackupHealth {
@@ -204,7 +244,10 @@ struct SimulatedYear {
                 stored.last { isGood(claim, in: $0, isBad: \.isDetected) }?.item.id
             }
             try require(Set(last).isDisjoint(with: ids), "a last good copy is dropped")
+            let planned = catalogue.restorePlan(.namespace).choices.map(\.source.id)
             remove(where: ids.contains)
+            try require(
+                Set(planned).isDisjoint(with: ids), "a backup that a restore takes is dropped")
         case .verify(let scope): findings.record(read(scope))
         case .repair:
             for (key, piece) in pieces where piece.isRotten { pieces[key]?.isRemoved = true }
@@ -221,13 +264,15 @@ struct SimulatedYear {
         serial += 4
         let held = time < awayUntil ? [0, 1] : [0, 1, 2]
         let torn: Set<Int> = time < tornUntil ? [random.below(3)] : []
+        let isApart = time < apartUntil
         let records: [BackupContents.Record] = (0..<3).map { claim in
             var outcome =
                 held.contains(claim)
                 ? VolumeOutcome(state: torn.contains(claim) ? .changed : .saved) : .missing("away")
+            if !isApart { outcome.instantID = "one" }
             if claim < 2 { outcome.companions = [Self.places[1 - claim].name] }
             return .init(
-                subject: Self.places[claim].name, place: Self.places[claim], outcome: outcome)
+                subject: "claim n/\(claim)", place: Self.places[claim], outcome: outcome)
         }
         let item = CatalogueItem(
             id: String(serial), location: "",
@@ -236,7 +281,8 @@ struct SimulatedYear {
                 mode: .consistent, records: records, held: held.map { Self.places[$0] }))
         let used = held.map { ($0, isRepository ? current[$0] : serial - $0) }
         return Stored(
-            item: item, trueTime: time, pieces: Dictionary(uniqueKeysWithValues: used), torn: torn)
+            item: item, trueTime: time, pieces: Dictionary(uniqueKeysWithValues: used), torn: torn,
+            isApart: isApart)
     }
 
     private mutating func read(_ scope: Reading.Scope) -> Reading {

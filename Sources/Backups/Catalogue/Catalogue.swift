@@ -38,16 +38,18 @@ package struct Catalogue: Codable, Sendable, Hashable {
 
     /// Orders the backups of one store by revision, since a clock can be wrong.
     ///
-    /// Those beyond `reached` come first: the store was rolled back, as with its virtual machine.
+    /// Those that a rollback has abandoned come first; see `BackupRank.markingAbandoned`.
     /// Of two with one revision, that from the future was made before the clock was set back.
     package init(_ items: [CatalogueItem], _ findings: Findings, reached: Int64, now: WallTime) {
-        func order(_ item: CatalogueItem) -> (Int, Int64, Int, Int64) {
-            let revision = item.revision ?? 0
-            return (
-                revision <= reached ? 1 : 0, revision, item.time <= now.seconds ? 1 : 0, item.time
-            )
+        let ranks: [BackupRank] = BackupRank.markingAbandoned(
+            items.map { BackupRank(line: "", revision: $0.revision, time: $0.made) },
+            reached: reached, now: now)
+        func order(_ index: Int) -> (Int, Int64, Int, WallTime) {
+            let (standing, revision, time) = ranks[index].inLine
+            return (standing, revision, time <= now ? 1 : 0, time)
         }
-        self.init(oldestFirst: items.sorted { order($0) < order($1) }, findings)
+        let sorted: [Int] = items.indices.sorted { order($0) < order($1) }
+        self.init(oldestFirst: sorted.map { items[$0] }, findings)
     }
 
     package func damage(of item: CatalogueItem) -> Damage? {
@@ -70,35 +72,37 @@ package struct Catalogue: Codable, Sendable, Hashable {
         damage(of: item) == nil && item.contents?.isComplete != false
     }
 
-    /// For each claim of the newest backup with volumes, the copy that a restore takes.
+    /// What a restore would do for the claims of the newest backup with volumes. A cluster knows
+    /// their volumes, and a part goes by their names.
+    package func restorePlan(_ scope: RestorePlan.Scope) -> RestorePlan {
+        let full: [CatalogueItem] = items.filter { $0.contents?.mode ?? .omitted != .omitted }
+        let wants: [RestorePlan.Want] = (full.last.map(copies) ?? []).map { copy in
+            let place: VolumePlace? = scope == .cluster ? copy.record.place : nil
+            return RestorePlan.Want(copy.subject, at: place.map { [$0] } ?? [])
+        }
+        return RestorePlan(scope, wants, over: Catalogue(oldestFirst: full, findings))
+    }
+
+    /// For each claim of the newest backup with volumes, the copy that it gets if it is restored
+    /// alone. A volume that has lost its claim gets one only with the cluster.
     package var lastCopies: [(copy: ClaimCopy, source: CatalogueItem)] {
-        guard let newest = items.last(where: { $0.contents?.mode ?? .omitted != .omitted }) else {
-            return []
+        let byName: RestorePlan = restorePlan(.claims)
+        let byVolume: RestorePlan = byName.isSettled ? byName : restorePlan(.cluster)
+        return byName.units.joined().compactMap { want in
+            let found = [byName, byVolume].compactMap { $0.best(for: want.subject) }
+            let best = found.first { $0.copy.verdict == .good } ?? found.first
+            return best.map { ($0.copy, $0.source) }
         }
-        let wanted = copies(in: newest)
-        var choices = wanted.map { _ in CopyChoice<CatalogueItem>() }
-        for item in items.reversed() {
-            let open = wanted.indices.filter { !choices[$0].isSettled }
-            if open.isEmpty { break }
-            let held = copies(in: item)
-            for index in open {
-                // A claim outlasts its volume when it is moved, and a retained volume outlasts its
-                // claim.
-                let (subject, place) = (wanted[index].subject, wanted[index].record.place)
-                let copy =
-                    held.first { $0.subject == subject }
-                    ?? held.first { place != nil && $0.record.place == place }
-                if let copy { choices[index].offer(copy, from: item) }
-            }
-        }
-        return choices.compactMap(\.chosen)
     }
 
     /// The ids of the backups that no retention may drop: the newest, the newest that can be read,
-    /// and those with the last copy of a claim.
+    /// and those from which a restore of a claim, a namespace or the cluster would take data.
     package var indispensable: Set<String> {
         let last = lastCopies
         var kept = Set(last.map(\.source.id) + items.suffix(1).map(\.id))
+        for scope in RestorePlan.Scope.allCases {
+            kept.formUnion(restorePlan(scope).choices.map(\.source.id))
+        }
         if let readable = items.last(where: { damage(of: $0) == nil }) { kept.insert(readable.id) }
         let good = Set(last.filter { $0.copy.verdict == .good }.map(\.copy.subject))
         let lacking = items.last.map(copies)?.contains {

@@ -70,30 +70,3 @@ package struct ClaimCopy: Sendable, Hashable {
         record.outcome.bytes.map { $0 < bytes / 2 && bytes - $0 > 64 << 10 } ?? false
     }
 }
-
-/// Which copy of one claim a restore takes: the first good one that it is offered, or else the
-/// first flawed one.
-package struct CopyChoice<Source> {
-    private var offered: [(copy: ClaimCopy, source: Source)] = []
-
-    package init() {}
-
-    /// Offer the newest first.
-    package mutating func offer(_ copy: ClaimCopy, from source: Source) {
-        if !isSettled { offered.append((copy, source)) }
-    }
-
-    /// Whether no further copy can change the choice.
-    package var isSettled: Bool { offered.last?.copy.verdict == .good }
-
-    private var index: Int? {
-        isSettled ? offered.count - 1 : offered.firstIndex { $0.copy.verdict == .flawed }
-    }
-
-    package var chosen: (copy: ClaimCopy, source: Source)? { index.map { offered[$0] } }
-
-    /// Those that are newer than the chosen one, or all if none is chosen.
-    package var passedOver: [(copy: ClaimCopy, source: Source)] {
-        Array(offered.prefix(index ?? .max))
-    }
-}

@@ -10,8 +10,13 @@ package import Streams
 /// Makes each `VolumeCall` with the keys of a server's data directory. All calls block, and their
 /// errors name the node.
 package struct NodeVolumes: Sendable {
-    /// Ends the error of a node that runs, but does not know these calls.
-    package static let outdated: String = "its agent is older than 0.5; upgrade it"
+    /// The error of a node that runs, but does not know the call.
+    package struct OutdatedAgent: Error, CustomStringConvertible {
+        let node: String
+
+        package var description: String { "node \(node): its agent is older than 0.5; upgrade it" }
+    }
+
     /// A node syncs a staged volume, or walks one, before it answers.
     private static let slowMilliseconds: UInt64 = 1_800_000
     private static let quickMilliseconds: UInt64 = 20_000
@@ -99,7 +104,7 @@ package struct NodeVolumes: Sendable {
         do {
             return try blockOn { try await withTimeout(milliseconds: milliseconds, body) }
         } catch let refusal as StreamRefusal where refusal.status == 404 {
-            throw CommandError("node \(place.node): \(outdated)")
+            throw OutdatedAgent(node: place.node)
         } catch {
             throw CommandError("node \(place.node): \(error)")
         }

@@ -23,6 +23,25 @@ extension BackupCandidate {
             name: text, rank: name.rank, server: name.server == "local" ? "" : name.server,
             volumeNodes: name.mayHoldVolumes ? nil : [])
     }
+
+    /// Applies `BackupRank.markingAbandoned` to the backups of one line.
+    static func markingAbandoned(_ all: [BackupCandidate], in line: String, reached: Int64)
+        -> [BackupCandidate]
+    {
+        var marked: [BackupCandidate] = all
+        let own: [Int] = all.indices.filter { all[$0].rank.line == line }
+        let ranks: [BackupRank] = BackupRank.markingAbandoned(
+            own.map { all[$0].rank }, reached: reached, now: .now())
+        for (index, rank) in zip(own, ranks) { marked[index].rank = rank }
+        return marked
+    }
+
+    /// Names the newest of these backups that a rollback has abandoned.
+    static func noteOnRollback(among all: [BackupCandidate]) -> [String] {
+        BackupRank.oldestFirst(all.filter(\.rank.isAbandoned), by: \.rank).suffix(1).map {
+            "passed over \($0.name), which is from before the store was rolled back"
+        }
+    }
 }
 
 /// The host on which a restore runs. It takes the name of the server that made the backup.
@@ -114,8 +133,8 @@ package struct BackupChoice: Equatable {
     private static func doubts(about chosen: BackupCandidate, among own: [BackupCandidate])
         -> [String]
     {
-        var notes: [String] = []
-        if let later = own.last(where: { chosen.time < $0.time }) {
+        var notes: [String] = BackupCandidate.noteOnRollback(among: own.filter { $0 != chosen })
+        if let later = own.last(where: { chosen.time < $0.time && !$0.rank.isAbandoned }) {
             let reason: String =
                 later.rank.line == chosen.rank.line
                 ? "has a lower revision, so a clock was wrong" : "is not of the latest restore"

@@ -193,7 +193,7 @@ package struct ClusterRestore {
             (own ?? place.node) == place.node
                 && Files.exists("\(directory.storagePath(place.node))/\(place.name)")
         }
-        lines += notes.map { "note: \($0)" }
+        lines += (notes + volumes.notesOnInstants).map { "note: \($0)" }
         nodeCount = nodeCount ?? stored.localNodeCount
         lines += (prepared.notes + (try stored.complete(directory))).map { "note: \($0)" }
         lines.append("restored \(origin) as revision \(prepared.header.revision)")

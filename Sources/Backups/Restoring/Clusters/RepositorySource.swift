@@ -54,11 +54,19 @@ package struct RepositorySource: Sendable {
                 name: listing.source(of: $0), rank: $0.name.rank, server: $0.name.server,
                 volumeNodes: nil)
         }
-        let choice = try BackupChoice(
-            among: id == nil ? try narrow(candidates) : candidates, for: nil, time: time
-        ) { _ in false }
-        guard let choice else { throw emptiness }
-        var chosen = try RestoreSource.Chosen(try listing.open(choice.chosen), scratch: scratch)
+        func choose(_ known: [BackupCandidate]) throws -> BackupChoice {
+            let choice = try BackupChoice(among: known, for: nil, time: time) { _ in false }
+            guard let choice else { throw emptiness }
+            return choice
+        }
+        func fetch(_ candidate: BackupCandidate) throws -> RestoreSource.Chosen {
+            try RestoreSource.Chosen(try listing.open(candidate), scratch: scratch)
+        }
+        let own: [BackupCandidate] = id == nil ? try narrow(candidates) : candidates
+        let choice: BackupChoice = try choose(
+            RestoreSource.markingAbandoned(
+                own, chosen: try choose(own).chosen, time: time, scratch: scratch, open: fetch))
+        var chosen: RestoreSource.Chosen = try fetch(choice.chosen)
         (chosen.others, chosen.notes) = (choice.others, choice.notes)
         let lines = Dictionary(choice.others.map { ($0.rank.line, $0) }) { first, _ in first }
         for (line, other) in lines where line != choice.chosen.rank.line && ownDirectory == nil {
@@ -166,6 +174,7 @@ extension RepositoryListing {
 extension RestoreSource.Chosen {
     init(_ backup: RepositoryBackup, scratch: String) throws {
         self.init(path: scratch + "/fetched", shown: backup.shown, stored: backup)
+        Files.remove(path)
         try backup.fetchCluster(to: path)
     }
 }

@@ -136,7 +136,11 @@ struct RestoreSource {
         let candidates = try narrow(candidates)
         guard let first: BackupChoice = try choose(candidates) else { return nil }
         let known: [BackupCandidate] = try readingRevisions(candidates, rivalling: first.chosen)
-        guard let choice = known == candidates ? first : try choose(known) else { return nil }
+        guard let second = known == candidates ? first : try choose(known) else { return nil }
+        let marked: [BackupCandidate] = Self.markingAbandoned(
+            known, chosen: second.chosen, time: request.time, scratch: scratch
+        ) { try open($0) }
+        guard let choice = marked == known ? second : try choose(marked) else { return nil }
         var chosen: Chosen = try open(choice.chosen)
         (chosen.others, chosen.notes) = (choice.others, choice.notes)
         return chosen

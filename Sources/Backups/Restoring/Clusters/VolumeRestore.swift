@@ -7,7 +7,7 @@ package import HostFiles
 import Objects
 import VolumeCopies
 
-/// Gives a new data directory the volumes that a `CopySearch` finds, and says what each claim got.
+/// Gives a new data directory the volumes that a `RestorePlan` chooses, and says what each claim got.
 /// Until `open` is called, the source is a snapshot.
 package struct VolumeRestore {
     let staging: DataDirectory
@@ -19,15 +19,16 @@ package struct VolumeRestore {
     /// The server that made the backup; empty for `martlet up`.
     private(set) var server: String = ""
     private var main: (any OpenBackup)?
-    private var search: CopySearch?
+    private var plan: RestorePlan?
     /// By subject: the copies that are in place, and what this host refused of each.
-    private var placed: [String: (found: CopySearch.Found, at: VolumePlace, refused: String?)] = [:]
+    private var placed: [String: (found: RestorePlan.Choice, at: VolumePlace, refused: String?)] =
+        [:]
+    /// By subject: the id of the backup that was last read for it.
+    private var lastSource: [String: String] = [:]
     /// By subject: other hosts' volumes for which there was no room.
     private var leftOut: [String: (node: String, cause: String)] = [:]
-    /// By the name of a candidate; nil if it cannot be read.
-    private var opened: [String: (any OpenBackup)?] = [:]
-    /// By backup, what has turned out to be unreadable.
-    private var damage: [String: Damage] = [:]
+    /// By location: the names of the other backups that were opened.
+    private var opened: [String: String] = [:]
     private var unreadable: [String] = []
 
     package init(staging: DataDirectory, scratch: String) {
@@ -59,52 +60,57 @@ package struct VolumeRestore {
         storeBytes: UInt64
     ) throws {
         guard let main else { return }
-        let (wanted, homes) = Self.wanted(inventory, held: main.contents.held)
-        var start = CopySearch(wanted, acceptsEmpty: true)
-        start.groups = inventory.groups
-        for item in inventory.items {
-            if case .local(let volume) = item.place, !volume.isUnused {
-                start.followed.insert(item.subject)
-            }
+        let (wants, homes) = Self.wants(inventory, held: main.contents.held)
+        func home(_ one: RestorePlan.Choice) -> VolumePlace {
+            homes[one.subject].flatMap { $0.contains(one.place) ? nil : $0.first } ?? one.place
         }
+        var copies = PlannedCopies(RestorePlan(.cluster, wants), groups: inventory.groups)
+        copies.offer(main, damage: stored?.loss)
+        var rest: ArraySlice<BackupCandidate> = others.filter { $0.volumeNodes != [] }[...]
+        let source = RestoreSource(request, scratch: scratch)
         while true {
-            let search = find(start, main: main, others, RestoreSource(request, scratch: scratch))
-            self.search = search
-            func home(_ one: CopySearch.Found) -> VolumePlace {
-                homes[one.subject].flatMap { $0.contains(one.place) ? nil : $0.first } ?? one.place
+            while !copies.plan.isSettled, let candidate = rest.popFirst() {
+                offer(candidate, of: source, beside: main, to: &copies)
             }
-            let due = search.found.filter {
-                placed[$0.subject]?.found.backup.shown != $0.backup.shown
-                    && leftOut[$0.subject] == nil
+            let batches = copies.plan.batches { isOwn(home($0).node) }.map { $0.filter(isDue) }
+            guard let batch = batches.first(where: { !$0.isEmpty }) else { break }
+            try read(batch, of: &copies, to: home, storeBytes: storeBytes)
+        }
+        plan = copies.plan
+        try makeEmpty(inventory.excluded)
+        recordOrigins()
+    }
+
+    private func isDue(_ one: RestorePlan.Choice) -> Bool {
+        lastSource[one.subject] != one.source.id && leftOut[one.subject] == nil
+    }
+
+    /// Unpacks the copies of a batch. At a damaged one it tells the plan, and stops.
+    private mutating func read(
+        _ batch: [RestorePlan.Choice], of copies: inout PlannedCopies,
+        to home: (RestorePlan.Choice) -> VolumePlace, storeBytes: UInt64
+    ) throws {
+        var current: RestorePlan.Choice?
+        do {
+            try copies.read(batch) { one, archive in
+                current = one
+                try unpack(archive, of: one, at: home(one), storeBytes: storeBytes)
+                (current, lastSource[one.subject]) = (nil, one.source.id)
             }
-            var current: CopySearch.Found?
-            do {
-                for isFirst in [true, false] {
-                    try CopySearch.read(due.filter { isOwn(home($0).node) == isFirst }) {
-                        one, archive in
-                        current = one
-                        try unpack(archive, of: one, at: home(one), storeBytes: storeBytes)
-                        current = nil
-                    }
-                }
-                try makeEmpty(inventory.excluded)
-                return recordOrigins()
-            } catch let error as RepositoryError where error.cause == .damaged {
-                guard let current, let stored = (current.backup as? OpenRepositoryBackup)?.stored
-                else { throw error }
-                // The new server must not build its backups on the damage.
-                BackupAdministration(staging).note(
-                    stored.reading(error, at: current.place), of: stored.listing.restic.location)
-                let known = damage[current.backup.shown]?.places ?? []
-                damage[current.backup.shown] = Damage(
-                    "\(error)", places: known.union([current.place]))
-            }
+            // `notes` reports a volume that the backup lists and did not give.
+            for one in batch { lastSource[one.subject] = one.source.id }
+        } catch let error as RepositoryError where error.cause == .damaged {
+            guard let current, let stored = copies.stored(current) else { throw error }
+            // The new server must not build its backups on the damage.
+            BackupAdministration(staging).note(
+                stored.reading(error, at: current.place), of: stored.listing.restic.location)
+            copies.plan.record(damage: "\(error)", in: current)
         }
     }
 
-    /// By subject: where backups may have the data, and where the node looks for it.
-    private static func wanted(_ inventory: ClaimInventory, held: [VolumePlace]) -> (
-        places: [String: [VolumePlace]], homes: [String: [VolumePlace]]
+    /// What needs data and, by subject, where its node looks for it.
+    private static func wants(_ inventory: ClaimInventory, held: [VolumePlace]) -> (
+        wants: [RestorePlan.Want], homes: [String: [VolumePlace]]
     ) {
         var volumes: [String: LocalVolume] = [:]
         for item in inventory.items {
@@ -121,41 +127,27 @@ package struct VolumeRestore {
         for place in Set(held).subtracting(places.values.joined()) {
             places["directory \(place.node)/\(place.name)"] = [place]
         }
-        return (places, volumes.mapValues(\.places))
+        let wants: [RestorePlan.Want] = places.map {
+            RestorePlan.Want($0.key, at: $0.value, followsName: volumes[$0.key]?.isUnused == false)
+        }
+        return (wants, volumes.mapValues(\.places))
     }
 
     /// A backup that cannot be read is passed over with a note.
-    private mutating func find(
-        _ start: CopySearch, main: any OpenBackup, _ others: [BackupCandidate],
-        _ source: RestoreSource
-    ) -> CopySearch {
-        var search = start
-        func offer(_ backup: any OpenBackup) -> Bool {
-            if damage[backup.shown] == nil {
-                damage[backup.shown] = (backup as? OpenRepositoryBackup)?.stored.loss
-            }
-            return search.offer(backup, damage: damage[backup.shown])
+    private mutating func offer(
+        _ candidate: BackupCandidate, of source: RestoreSource, beside main: any OpenBackup,
+        to copies: inout PlannedCopies
+    ) {
+        do {
+            let backup: any OpenBackup = try source.open(candidate, in: stored?.listing)
+            opened[backup.shown] = candidate.name
+            let loss: Damage? = (backup as? OpenRepositoryBackup)?.stored.loss
+            // A copy of the cluster has volumes of the same names.
+            let isOwn: Bool = try backup.line == main.line || backup.cluster() == main.cluster()
+            if !isOwn || !copies.offer(backup, damage: loss) { backup.close() }
+        } catch {
+            unreadable.append("passed over \(candidate.name): \(error)")
         }
-        _ = offer(main)
-        for candidate in others where candidate.volumeNodes != [] && !search.unsettled.isEmpty {
-            do {
-                guard
-                    let backup = try opened[candidate.name]
-                        ?? source.open(candidate, in: stored?.listing)
-                else { continue }
-                opened[candidate.name] = backup
-                // A copy of the cluster has volumes of the same names.
-                if try backup.line != main.line && backup.cluster() != main.cluster()
-                    || !offer(backup)
-                {
-                    backup.close()
-                }
-            } catch {
-                opened[candidate.name] = .some(nil)
-                unreadable.append("passed over \(candidate.name): \(error)")
-            }
-        }
-        return search
     }
 
     /// Whether the node is one of this host.
@@ -174,7 +166,7 @@ package struct VolumeRestore {
 
     /// The volume appears whole or not at all.
     private mutating func unpack(
-        _ source: @escaping BackupFile.Source, of one: CopySearch.Found, at place: VolumePlace,
+        _ source: @escaping BackupFile.Source, of one: RestorePlan.Choice, at place: VolumePlace,
         storeBytes: UInt64
     ) throws {
         let (node, folder) = (place.node, folder(of: place.node))
@@ -260,25 +252,43 @@ package struct VolumeRestore {
         let lines: [String] = records.map {
             ($0.subject.hasPrefix("claim") ? "volume of " : "") + $0.line
         }
-        let warnings: [String] = search?.warnings ?? []
+        let warnings: [String] = plan?.warnings.map(\.text) ?? []
         return [unreadable, lines, warnings, advice].flatMap { $0 }
             + waiting.map { "when \($0) connects, it fetches the volumes that it has lost" }
     }
 
+    /// Names the namespaces whose volumes may not show one instant afterwards.
+    var notesOnInstants: [String] { (plan?.skews.map(\.text) ?? []) + notesOnSplitNamespaces }
+
+    /// One note for each namespace with restored volumes on several hosts. Another host keeps the
+    /// volumes that it still has, so they may be newer than the rest.
+    private var notesOnSplitNamespaces: [String] {
+        let namespaces = Dictionary(grouping: placed.values, by: \.found.copy.record.namespace)
+        return namespaces.compactMap { namespace, copies -> String? in
+            let nodes = Set(copies.map(\.at.node))
+            guard let namespace, !server.isEmpty, nodes.count > 1, nodes.contains(where: waits)
+            else { return nil }
+            return
+                "namespace \(namespace) has data on several hosts, and one that has kept its disk"
+                + " keeps its newer data; to return all to one instant, name this backup in"
+                + " `martlet backup restore BACKUP -n \(namespace)` once the hosts are back"
+        }.sorted()
+    }
+
     private func outcome(of subject: String) -> VolumeOutcome {
-        guard let search else {
+        guard let plan else {
             return .missing(
                 main == nil ? "a snapshot holds no volumes" : "--without-volumes leaves it out")
         }
         guard let (one, _, refused) = placed[subject] else {
             // It had no directory yet, and its node will make one.
-            if search.empty.contains(subject) { return VolumeOutcome(state: .saved) }
+            if plan.empty.contains(subject) { return VolumeOutcome(state: .saved) }
             if leftOut[subject] != nil { return .missing("this server has no room for it") }
-            return .missing(search.reason(forLacking: subject) ?? "the backup does not hold it")
+            return .missing(plan.reason(forLacking: subject) ?? "the backup does not hold it")
         }
         let said = one.copy.record.outcome
-        let other = opened.first { $0.value?.shown == one.backup.shown }.map {
-            "taken from \($0.key) of \(one.copy.instant.rfc3339)"
+        let other = opened[one.source.location].map {
+            "taken from \($0) of \(one.copy.instant.rfc3339)"
         }
         let remarks = [other, said.remark].compactMap { $0 }
         return VolumeOutcome(

@@ -85,6 +85,8 @@ final class BackupShelf {
         if owner == nil {
             owner = (backup.line, try backup.cluster())
             warnings += chosen.notes
+        } else {
+            warnings += BackupCandidate.noteOnRollback(among: chosen.others)
         }
         // A renamed file does not tell its line, and would be chosen again and again.
         if otherLines.contains(backup.line) { throw NoneLeft() }
@@ -103,7 +105,7 @@ final class BackupShelf {
             otherLines.formUnion(
                 all.filter { $0.rank.line != line && $0.rank.billion >= own }.map(\.rank.line))
         }
-        let own = try demotingAbandoned(all.filter { !otherLines.contains($0.rank.line) })
+        let own = try markingAbandoned(all.filter { !otherLines.contains($0.rank.line) })
         guard !own.isEmpty else { throw NoneLeft() }
         let lost = own.filter {
             known[Self.key(source.location(of: $0))].map { $0.places == nil } ?? false
@@ -113,23 +115,12 @@ final class BackupShelf {
         return own.filter { !lost.contains($0) }
     }
 
-    /// Ranks first, as the catalogue does, the backups that are ahead of a store that was rolled
-    /// back and has been backed up since.
-    private func demotingAbandoned(_ all: [BackupCandidate]) throws -> [BackupCandidate] {
-        guard request.time == nil, let reached = try revision?() else { return all }
-        let line = BackupRank.oldestFirst(all.filter { $0.rank.line == owner?.line }, by: \.rank)
-        guard let newest = line.last(where: { $0.rank.revision ?? 0 <= reached }) else {
+    /// A running store knows how far it has come, so no backup has to be opened for this.
+    private func markingAbandoned(_ all: [BackupCandidate]) throws -> [BackupCandidate] {
+        guard request.time == nil, let line = owner?.line, let reached = try revision?() else {
             return all
         }
-        let abandoned = line.filter { $0.rank.revision ?? 0 > reached && $0.time < newest.time }
-        warnings += abandoned.suffix(1).map {
-            "passed over \($0.name), which is from before the store was rolled back"
-        }
-        return all.map { candidate in
-            var ranked = candidate
-            if abandoned.contains(candidate) { ranked.rank.revision = 0 }
-            return ranked
-        }
+        return BackupCandidate.markingAbandoned(all, in: line, reached: reached)
     }
 
     private func isOwn(_ backup: any OpenBackup) throws -> Bool {

@@ -4,8 +4,8 @@ import Host
 import HostFiles
 
 /// Claims of one namespace, or a whole namespace, as the backups of one cluster hold them: the
-/// objects from the newest backup that has them, and the data as a `CopySearch` finds it. No data
-/// is later than the time asked.
+/// objects from the newest backup that has them, and the data as a `RestorePlan` chooses it. No
+/// data is later than the time asked.
 struct FoundPart {
     /// No backup knows of the part.
     struct Absence: Error, CustomStringConvertible {
@@ -17,8 +17,8 @@ struct FoundPart {
     /// Nil for claims, whose objects go with their data.
     private var namespace: PartObjects?
     /// Where those are from.
-    private(set) var origin: String = ""
-    private(set) var search: CopySearch
+    private(set) var origin: String?
+    private(set) var copies: PlannedCopies
     private(set) var notes: [String] = []
     private let request: RestoreRequest
 
@@ -28,32 +28,28 @@ struct FoundPart {
     /// Throws if the part or the data of a local claim is not found. Blocks.
     init(_ names: [PartName], _ request: RestoreRequest, on shelf: BackupShelf) throws {
         (name, self.request) = (names[0], request)
-        let claims = names.filter { $0.claim != nil }.map(\.description)
-        search = CopySearch(Dictionary(claims.map { ($0, []) }) { $1 }, acceptsEmpty: false)
+        let wants = names.filter { $0.claim != nil }.map { RestorePlan.Want($0.description) }
         var next = shelf.first
         // The store of a file that is salvaged may be lost.
-        if name.claim != nil {
-            search.groups = (try? next?.objects(of: name, at: nil))?.groups ?? []
-        }
+        let saved: PartObjects? = wants.isEmpty ? nil : try? next?.objects(of: names[0], at: nil)
+        copies = PlannedCopies(RestorePlan(.claims, wants), groups: saved?.groups ?? [])
         if let first = next, let time = request.time, name.claim == nil {
             try rewind(first, to: time)
         }
         while let backup = next {
             if try shelf.isLate(backup.made) || !take(backup, from: shelf) { backup.close() }
-            if !lacksObjects, search.unsettled.isEmpty { break }
+            if !lacksObjects, plan.isSettled { break }
             next = try shelf.next(
                 needsVolumes: !lacksObjects
-                    && lacking.allSatisfy { search.reason(forLacking: $0) != nil })
+                    && plan.lacking.allSatisfy { plan.reason(forLacking: $0) != nil })
         }
-        notes += search.empty.sorted().map { "\($0) had no data yet, and gets none" }
+        notes += plan.empty.map { "\($0) had no data yet, and gets none" }
         try requireAll()
     }
 
     private var lacksObjects: Bool { name.claim == nil && namespace == nil }
 
-    private var lacking: [String] {
-        Set(search.unsettled.keys).subtracting(search.found.map(\.subject)).sorted()
-    }
+    var plan: RestorePlan { copies.plan }
 
     /// Returns whether data is to come from the backup.
     private mutating func take(_ backup: any OpenBackup, from shelf: BackupShelf) throws -> Bool {
@@ -64,20 +60,21 @@ struct FoundPart {
         }
         // Volumes are copied after the store. The time of a backup still means all of it.
         let isNamed = request.time?.seconds == backup.made.seconds
-        return search.offer(backup, damage: shelf.damage(of: backup)) {
+        return copies.offer(backup, damage: shelf.damage(of: backup)) {
             isNamed || !shelf.isLate($0.instant)
         }
     }
 
     private func requireAll() throws {
         let limit: String = request.time.map { " from \($0.rfc3339) or earlier" } ?? ""
+        let lacking: [String] = plan.lacking
         let unknown =
-            name.claim == nil ? nil : lacking.first { search.reason(forLacking: $0) == nil }
+            name.claim == nil ? nil : lacking.first { plan.reason(forLacking: $0) == nil }
         if let absent = lacksObjects ? name.description : unknown {
             throw Absence(description: "\(request.shownSource) holds no \(absent)\(limit)")
         }
         guard !lacking.isEmpty else { return }
-        let claims = lacking.map { $0 + (search.reason(forLacking: $0).map { " (\($0))" } ?? "") }
+        let claims = lacking.map { $0 + (plan.reason(forLacking: $0).map { " (\($0))" } ?? "") }
         throw CommandError(
             "\(request.shownSource) holds no data\(limit) of " + claims.joined(separator: ", ")
                 + (name.claim == nil ? "; --without-volumes restores the objects alone" : ""))
@@ -96,7 +93,7 @@ struct FoundPart {
 
     private mutating func adopt(_ found: PartObjects, origin: String) {
         (namespace, self.origin) = (found, origin)
-        var wanted: [String: [VolumePlace]] = [:]
+        var wants: [RestorePlan.Want] = []
         for claim in found.claims {
             let subject = "claim \(name.namespace)/\(claim.name)"
             let reason: String? =
@@ -108,19 +105,18 @@ struct FoundPart {
             if let reason {
                 notes.append("\(subject) gets no data from the backup: \(reason)")
             } else {
-                wanted[subject] = []
+                wants.append(RestorePlan.Want(subject))
             }
         }
-        search = CopySearch(wanted, acceptsEmpty: true)
-        search.groups = found.groups
+        copies = PlannedCopies(RestorePlan(.namespace, wants), groups: found.groups)
     }
 
     /// The objects of the namespace, or those of each claim. Blocks.
     func objects() throws -> [PartObjects] {
         try namespace.map { [$0] }
-            ?? search.found.compactMap { one in
+            ?? plan.choices.compactMap { one in
                 try PartName("\(name.namespace)/\(one.claim)").map {
-                    try one.backup.objects(of: $0, at: nil)
+                    try copies.backup(of: one).objects(of: $0, at: nil)
                 }
             }
     }

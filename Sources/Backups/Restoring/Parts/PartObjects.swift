@@ -2,6 +2,7 @@ import Basics
 import Destinations
 import Documents
 import Encryption
+import Journal
 import Keyspace
 import Kinds
 import Objects
@@ -10,7 +11,7 @@ import Views
 import VolumeCopies
 
 /// What a snapshot holds of a part: its objects, their volumes, pods and definitions, and the
-/// cluster-wide objects of its Helm releases.
+/// cluster-wide objects of its Helm releases. A claim comes with its namespace's leader locks.
 struct PartObjects {
     /// By key.
     private(set) var objects: [Bytes: JSON] = [:]
@@ -28,7 +29,7 @@ struct PartObjects {
             guard case .change(let change) = item else { continue }
             let key: Bytes = change.keyValue.key
             guard
-                isInside(key) || volumes.contains(key)
+                isInside(key) || volumes.contains(key) || kindOfLock(at: key) != nil
                     || part.claim == nil && ResourceKind.parse(key: key)?.kind.isNamespaced == false
             else { continue }
             latest[key] = change.isDelete ? nil : change.keyValue.value
@@ -43,6 +44,12 @@ struct PartObjects {
             objects[key] = json
             pending += Self.companion(of: json, at: key).map { [$0] } ?? []
         }
+        for (key, value) in latest {
+            guard let kind = kindOfLock(at: key), let json = try? StoredValue(value).decode(),
+                LeaderLock.isIn(Object(kind: kind, json: json))
+            else { continue }
+            objects[key] = json
+        }
         for (key, value) in latest where part.claim == nil {
             guard let json = try? StoredValue(value).decode() else { continue }
             let home = AnyKind(json).metadata.annotations["meta.helm.sh/release-namespace"]
@@ -55,6 +62,14 @@ struct PartObjects {
             return ResourceKind.namespace.key(namespace: "", name: part.namespace)
         }
         return ResourceKind.persistentVolumeClaim.key(namespace: part.namespace, name: claim)
+    }
+
+    /// Nil unless the key is in the namespace, and its kind can record a database's leader.
+    private func kindOfLock(at key: Bytes) -> ResourceKind? {
+        guard let place = ResourceKind.parse(key: key), place.namespace == part.namespace,
+            place.kind == .endpoints || place.kind == .configMap
+        else { return nil }
+        return place.kind
     }
 
     private func isInside(_ key: Bytes) -> Bool {

@@ -1,31 +1,18 @@
+import Backup
 import Basics
 import Catalogue
-package import Destinations
-package import Documents
+import Destinations
+import Documents
 import Host
-package import HostFiles
+import HostFiles
 import Objects
-import Views
 import VolumeCopies
 
 /// Restores a namespace, or claims of one, into the running cluster in one commit. All calls block.
-package final class PartRecovery {
-    /// Where the parts come from.
-    package struct Source {
-        let request: RestoreRequest
-        let isNamed: Bool
-        let listed: [BackupListing.Entry]
-
-        /// - Parameters:
-        ///   - isNamed: whether the user has named it. Only then may it give another cluster's
-        ///     data.
-        ///   - listed: the backups that the cluster knows.
-        package init(_ request: RestoreRequest, isNamed: Bool, listed: [BackupListing.Entry]) {
-            (self.request, self.isNamed, self.listed) = (request, isNamed, listed)
-        }
-    }
-
-    package let target: PartName
+final class PartRecovery {
+    /// Names what is restored.
+    let title: String
+    private let target: PartName
     private let directory: DataDirectory
     private let objects: [PartObjects]
     private var warnings: [String]
@@ -37,45 +24,41 @@ package final class PartRecovery {
     private let names: [String: String]
     private var places: [String: VolumePlace] = [:]
     /// What has fallen short so far.
-    package private(set) var problems: [String]
+    private var problems: [String]
 
     /// Finds the part in the source, and checks the backups that it is in.
-    package init(
-        _ parts: [PartName], as newName: PartName?, from source: Source,
-        into directory: DataDirectory, scratch: PartScratch, includesPrograms: Bool
-    ) throws {
-        (target, self.directory, swap) = (newName ?? parts[0], directory, VolumeSwap(directory))
+    init(_ parts: [PartName], for workflow: PartWorkflow, scratch: String) throws {
+        title = workflow.newName?.description ?? parts.map(\.description).joined(separator: ", ")
+        target = workflow.newName ?? parts[0]
+        (directory, swap) = (workflow.directory, VolumeSwap(workflow.directory))
         do { _ = try swap.call("GET", "/version") } catch {
             throw CommandError("a part is restored into a running cluster: \(error)")
         }
         let shelf: BackupShelf
-        (found, shelf, warnings) = try Self.find(
-            parts, in: source, for: directory, scratch: "\(scratch.path)/of-\(parts[0].namespace)")
-        let allowsEmpty = found.hasExcludedClaims || source.request.skipsVolumes
+        (found, shelf, warnings) = try Self.find(parts, for: workflow, scratch: scratch)
+        let allowsEmpty = found.hasExcludedClaims || workflow.request.skipsVolumes
         query =
             "namespace=\(target.namespace)&withoutVolumes=\(allowsEmpty)"
-            + "&includePrograms=\(includesPrograms)"
+            + "&includePrograms=\(workflow.includesPrograms)"
         var random = SystemRandomNumberGenerator()
         names = Dictionary(
-            found.search.found.map { ($0.claim, "pvc-" + Names.uid(using: &random)) }
+            found.plan.choices.map { ($0.claim, "pvc-" + Names.uid(using: &random)) }
         ) { $1 }
         objects = try found.objects()
         problems = Set(objects.flatMap(\.unreadable)).sorted().map { "\($0) cannot be decoded" }
-        warnings += shelf.warnings + found.search.warnings
-        let samples = names.isEmpty ? [] : shelf.samples()
-        warnings += found.search.found.flatMap { doubts(about: $0, samples) }
-        if source.request.time == nil, shelf.hasChoice {
-            let elsewhere = source.listed.filter { !$0.location.hasPrefix(source.request.source) }
-            warnings += found.search.found.compactMap { newerCopy(than: $0, among: elsewhere) }
-        }
+        warnings += shelf.warnings + found.plan.warnings.map(\.text)
+        warnings += found.plan.skews.map(\.text)
+        warnings += CopyDoubts(found: found, workflow: workflow, swap: swap).warnings(on: shelf)
     }
 
-    private static func find(
-        _ parts: [PartName], in source: Source, for directory: DataDirectory, scratch: String
-    ) throws -> (FoundPart, BackupShelf, [String]) {
+    private static func find(_ parts: [PartName], for workflow: PartWorkflow, scratch: String)
+        throws -> (FoundPart, BackupShelf, [String])
+    {
+        let directory: DataDirectory = workflow.directory
         func shelf(_ owner: BackupShelf.Owner) throws -> BackupShelf {
             try BackupShelf(
-                source.request, of: owner, listed: source.listed, salvages: false, scratch: scratch)
+                workflow.request, of: owner, listed: workflow.listed, salvages: false,
+                scratch: scratch)
         }
         func revision() throws -> Int64 {
             let list = try VolumeSwap(directory).call("GET", "/api/v1/persistentvolumes?limit=1")
@@ -90,84 +73,20 @@ package final class PartRecovery {
         do {
             let others =
                 "the source also has backups of another cluster, which are passed over; " + advice
-            let found = try FoundPart(parts, source.request, on: own)
+            let found = try FoundPart(parts, workflow.request, on: own)
             return (found, own, own.otherLines.isEmpty ? [] : [others])
         } catch let absence as FoundPart.Absence where !own.otherLines.isEmpty {
-            guard source.isNamed else {
+            guard workflow.isSourceNamed else {
                 throw CommandError(
                     "\(absence) of this cluster, but it has backups of another cluster; \(advice)")
             }
             let other = try shelf(
                 .newest(without: own.ownLines.union([try BackupMaker(directory).line])))
             return (
-                try FoundPart(parts, source.request, on: other), other,
+                try FoundPart(parts, workflow.request, on: other), other,
                 ["this is a backup of another cluster"]
             )
         }
-    }
-
-    /// A backup that was made after an accident is good, and holds nothing of value.
-    private func doubts(
-        about one: CopySearch.Found, _ samples: [(contents: BackupContents, made: WallTime)]
-    ) -> [String] {
-        var lines: [String] = []
-        let smaller = "the copy of \(one.subject) is much smaller than"
-        for (contents, made) in samples where lines.isEmpty {
-            guard
-                let bytes = contents.records.first(where: { $0.subject == one.subject })?.outcome
-                    .bytes, one.copy.isMuchSmaller(than: bytes)
-            else { continue }
-            lines.append(
-                "\(smaller) an earlier one of \(byteText(bytes)), which --to-time"
-                    + " \(made.rfc3339) takes"
-            )
-        }
-        guard target == found.name else { return lines }
-        // Small files take up to twice as much on a disk as in an archive.
-        if let volume = try? presentVolume(of: one.claim),
-            let bytes = try? NodeVolumes(directory: directory).measure(volume)?.bytes,
-            one.copy.isMuchSmaller(than: bytes / 2)
-        {
-            lines.append("\(smaller) the \(byteText(bytes)) that it replaces")
-        }
-        let taken = found.search.found.map(\.subject)
-        for record in one.backup.contents.records
-        where !taken.contains(record.subject) && target.claim != nil {
-            guard let place = record.place,
-                one.copy.record.outcome.companions?.contains(place.name) == true
-            else { continue }
-            lines.append(
-                "the pod of \(one.subject) also uses \(record.subject), which stays as it is;"
-                    + " --claim may be repeated"
-            )
-        }
-        return lines
-    }
-
-    /// Another destination may be ahead of the source, as a file that was saved by hand is.
-    private func newerCopy(than one: CopySearch.Found, among listed: [BackupListing.Entry])
-        -> String?
-    {
-        let places: [VolumePlace] =
-            [one.place] + ((try? presentVolume(of: one.claim))?.places ?? [])
-        for entry in BackupListing.oldestFirst(listed).reversed() {
-            guard let place = places.first(where: { entry.lastGoodCopies?.contains($0) == true }),
-                let seconds = entry.instants?[place.name], seconds > one.copy.instant.seconds
-            else { continue }
-            return
-                "\(entry.server) has a newer good copy of \(one.subject), of"
-                + " \(WallTime(seconds: seconds).rfc3339); to take it, name \(entry.location)"
-        }
-        return nil
-    }
-
-    private func presentVolume(of claim: String) throws -> LocalVolume? {
-        let json = try swap.call(
-            "GET", "/api/v1/namespaces/\(found.name.namespace)/persistentvolumeclaims/\(claim)")
-        guard let name = CoreV1.PersistentVolumeClaim(json).spec.volumeName.ifPresent else {
-            return nil
-        }
-        return LocalVolume(try swap.call("GET", "/api/v1/persistentvolumes/\(name)"))
     }
 
     private var body: JSON {
@@ -186,76 +105,63 @@ package final class PartRecovery {
         ]
     }
 
-    /// A dry run, in the form of an undo's. The first one settles the nodes.
-    package func preview(checks: Bool) throws -> JSON {
-        let result: JSON = try swap.send(
-            body, query: query + "&dryRun=true&check=\(checks)")
+    /// A dry run. The first one settles the nodes.
+    func preview(checks: Bool) throws -> PartPreview {
+        let answer = try swap.send(body, query: query + "&dryRun=true&check=\(checks)")
         for (claim, name) in names where places[claim] == nil {
-            guard let node: String = result.path("nodes", claim)?.stringValue else {
+            guard let node: String = answer.nodes[claim] else {
                 throw CommandError("the server chose no node for \(claim)")
             }
             let place = VolumePlace(node: node, name: name)
-            do { try swap.probe(place) } catch {
-                if "\(error)".hasSuffix(NodeVolumes.outdated) { throw error }
+            do { try swap.probe(place) } catch let error where !(error is NodeVolumes.OutdatedAgent)
+            {
                 throw CommandError(
                     "\(error); if that host is lost for good, run `martlet node remove \(node)`")
             }
             places[claim] = place
         }
-        return result
-    }
-
-    /// Whether `lines` name something that is not as it was asked for.
-    package var hasNotes: Bool { !found.notes.isEmpty }
-
-    /// What comes from where. It names the nodes once there has been a preview.
-    package var lines: [String] {
-        let data: [String] = found.search.found.compactMap { volume in
-            let claim = target == found.name ? volume.claim : target.claim ?? volume.claim
-            return places[volume.claim].map {
-                "claim \(target.namespace)/\(claim) gets its data on"
-                    + " \($0.node) from \(volume.origin)"
-            }
+        let volumes: [PartPreview.Volume] = found.plan.choices.compactMap { one in
+            let claim: String = target == found.name ? one.claim : target.claim ?? one.claim
+            return places[one.claim].map { .init(claim: claim, node: $0.node, choice: one) }
         }
-        let notes: [String] =
-            (found.notes + problems).map { "note: \($0)" } + warnings.map { "warning: \($0)" }
-        return (target.claim == nil ? ["\(target) gets its objects from \(found.origin)"] : [])
-            + data + notes
+        return PartPreview(
+            target: target, originOfObjects: found.origin, volumes: volumes,
+            notes: found.notes + problems, warnings: warnings, answer: answer)
     }
 
     /// Copies the data to the nodes of the preview. No pod sees it yet.
-    package func stage() throws {
-        try CopySearch.read(found.search.found) { volume, archive in
-            guard let place: VolumePlace = places[volume.claim] else { return }
-            let omitted: String?
-            do { omitted = try swap.stage(archive, at: place) } catch let error as RepositoryError
-                where error.cause == .damaged
-            {
-                guard let stored = (volume.backup as? OpenRepositoryBackup)?.stored else {
-                    throw error
-                }
-                BackupAdministration(directory).note(
-                    stored.reading(error, at: volume.place), of: stored.listing.restic.location)
-                throw CommandError(
-                    "\(error); take an older backup, or salvage this one with backup extract"
-                )
-            }
-            problems += omitted.map { ["\(volume.claim) on \(place.node): \($0)"] } ?? []
+    func stage() throws {
+        for batch in found.plan.batches() { try found.copies.read(batch, stage(_:from:)) }
+    }
+
+    /// The user has agreed to this copy, so no other one takes its place if it is damaged.
+    private func stage(_ one: RestorePlan.Choice, from archive: @escaping BackupFile.Source) throws
+    {
+        guard let place: VolumePlace = places[one.claim] else { return }
+        do {
+            guard let omitted: String = try swap.stage(archive, at: place) else { return }
+            problems.append("\(one.claim) on \(place.node): \(omitted)")
+        } catch let error as RepositoryError where error.cause == .damaged {
+            guard let stored = found.copies.stored(one) else { throw error }
+            BackupAdministration(directory).note(
+                stored.reading(error, at: one.place), of: stored.listing.restic.location)
+            throw CommandError(
+                "\(error); take an older backup, or salvage this one with backup extract")
         }
     }
 
     /// Removes the copies, unless they may have been committed.
-    package func discard() { swap.discard() }
+    func discard() { swap.discard() }
 
-    /// Writes the objects and swaps the volumes. With a preview's `plan`, it does only that.
-    package func commit(plan: String?) throws -> JSON {
+    /// Writes the objects and swaps the volumes. With a preview's fingerprint, it does only what
+    /// that has shown.
+    func commit(fingerprint: String?) throws -> RestoreAnswer {
         try swap.verify()
-        return try swap.commit(
-            body, query: query + (plan.map { "&plan=" + $0 } ?? ""))
+        return try swap.commit(body, query: query + (fingerprint.map { "&plan=" + $0 } ?? ""))
     }
 
-    /// Waits until the pods can start again.
-    package func release(after result: JSON) {
-        problems += swap.release(Array(places.values), in: target.namespace, after: result)
+    /// Waits until the volumes are in place. Returns all that has fallen short.
+    func release(after answer: RestoreAnswer) -> [String] {
+        problems + swap.release(Array(places.values), in: target.namespace, after: answer)
     }
 }

@@ -3,13 +3,13 @@ import Host
 import Supervisor
 
 /// A private folder for a downloaded or decrypted backup, which one command holds at a time.
-package struct PartScratch: Sendable {
+struct PartScratch: Sendable {
     let path: String
     private let lock: DirectoryLock
 
     /// Clears what a killed command has left there. A signal removes the folder, and ends the
     /// process.
-    package init(_ path: String, command: String) throws {
+    init(_ path: String, command: String) throws {
         try Files.ensureDirectory(path, mode: 0o700)
         var status = stat()
         guard unsafe lstat(path, &status) == 0, status.st_uid == geteuid(),
@@ -30,7 +30,7 @@ package struct PartScratch: Sendable {
     /// The entry in which a volume is unpacked.
     static let treeName: String = "tree"
 
-    package func remove() {
+    func remove() {
         Files.remove(path)
         lock.release()
     }

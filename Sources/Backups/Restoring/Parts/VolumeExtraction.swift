@@ -43,14 +43,17 @@ package enum VolumeExtraction {
         defer { scratch.remove() }
         let shelf = try BackupShelf(
             request, of: .newest(without: []), listed: [], salvages: true, scratch: scratch.path)
-        let search = try FoundPart([claim], request, on: shelf).search
-        var result = Result(warnings: shelf.warnings + search.warnings)
-        for one in search.found { try write(one, to: target, scratch: scratch.path, &result) }
+        let copies: PlannedCopies = try FoundPart([claim], request, on: shelf).copies
+        var result = Result(warnings: shelf.warnings + copies.plan.warnings.map(\.text))
+        for one in copies.plan.choices {
+            try write(one, of: copies, to: target, scratch: scratch.path, &result)
+        }
         return result
     }
 
     private static func write(
-        _ one: CopySearch.Found, to target: String, scratch: String, _ result: inout Result
+        _ one: RestorePlan.Choice, of copies: PlannedCopies, to target: String, scratch: String,
+        _ result: inout Result
     ) throws {
         let room = try DiskClaim(.download, in: scratch, host: nil)
         result.origin = one.origin
@@ -68,10 +71,10 @@ package enum VolumeExtraction {
             result.losses = salvage?.losses ?? []
         }
         do {
-            let isDamaged = (one.backup as? OpenBackupFile)?.salvages == true
-            try CopySearch.read([one]) { try unpack($1, top: isDamaged ? $0.place.name : nil) }
+            let isDamaged = try (copies.backup(of: one) as? OpenBackupFile)?.salvages == true
+            try copies.read([one]) { try unpack($1, top: isDamaged ? $0.place.name : nil) }
         } catch let error as RepositoryError where error.cause == .damaged {
-            guard let stored = (one.backup as? OpenRepositoryBackup)?.stored,
+            guard let stored = copies.stored(one),
                 let part = stored.manifest.volumes.first(where: { $0.place == one.place }),
                 let snapshot = stored.listing.snapshot(of: part)
             else { throw error }

@@ -12,8 +12,8 @@ import Views
 import VolumeCopies
 
 /// Gives claims other data, from any source. The data is staged on the nodes while the pods run;
-/// one commit swaps the volumes and stops the pods; the nodes then release the new volumes to the
-/// next pods. Whoever stops before the commit has changed nothing. All calls block.
+/// one commit swaps the volumes and stops the pods; the next pods start when all of those have
+/// stopped. Whoever stops before the commit has changed nothing. All calls block.
 final class VolumeSwap: Sendable {
     private let nodes: NodeVolumes
     private let staged: Locked<[VolumePlace]>
@@ -56,13 +56,14 @@ final class VolumeSwap: Sendable {
     }
 
     /// Sends a restore to the history API.
-    func send(_ body: JSON, query: String) throws -> JSON {
+    func send(_ body: JSON, query: String) throws -> RestoreAnswer {
         let bytes: Bytes = body.bytes()
         guard bytes.count <= HistoryRequest.restoreBytesMax else {
             throw CommandError("the objects take over \(HistoryRequest.restoreBytesMax >> 20) MiB")
         }
         do {
-            return try call("POST", "\(HistoryRequest.restorePath)?\(query)", body: bytes)
+            return RestoreAnswer(
+                try call("POST", "\(HistoryRequest.restorePath)?\(query)", body: bytes))
         } catch let refusal as KubernetesClient.Refusal where refusal.status == 405 {
             throw CommandError("the server is older than 0.5; upgrade it")
         }
@@ -76,7 +77,7 @@ final class VolumeSwap: Sendable {
     }
 
     /// From here on, nothing is discarded: even a call that fails may have been stored.
-    func commit(_ body: JSON, query: String) throws -> JSON {
+    func commit(_ body: JSON, query: String) throws -> RestoreAnswer {
         staged.withLock { $0 = [] }
         do { return try send(body, query: query) } catch let refusal as KubernetesClient.Refusal
             where refusal.status < 500
@@ -89,13 +90,14 @@ final class VolumeSwap: Sendable {
 
     /// After the commit: waits for the nodes to put the volumes in place, and creates the pods
     /// again that have no controller to do it. Returns what is left to do.
-    func release(_ places: [VolumePlace], in namespace: String, after result: JSON) -> [String] {
-        var problems: [String] = (result["latePods"]?.elements ?? []).compactMap(\.stringValue).map
-        {
+    func release(_ places: [VolumePlace], in namespace: String, after answer: RestoreAnswer)
+        -> [String]
+    {
+        var problems: [String] = answer.latePods.map {
             "pod/\($0) appeared during the swap and may have the old volume; restart it"
         }
         problems += awaitPlacement(places)
-        for pod in (result["barePods"]?.elements ?? []).map({ MetaV1.ObjectMeta($0) }) {
+        for pod in answer.barePods {
             do { try restart(pod, in: namespace) } catch {
                 problems.append(
                     "pod/\(pod.name) is not back (\(error)); once it is gone, run"
@@ -119,7 +121,7 @@ final class VolumeSwap: Sendable {
         }
     }
 
-    private func restart(_ pod: MetaV1.ObjectMeta, in namespace: String) throws {
+    private func restart(_ pod: RestoreAnswer.Pod, in namespace: String) throws {
         func current() throws -> MetaV1.ObjectMeta? {
             do {
                 let path: String = "/api/v1/namespaces/\(namespace)/pods/\(pod.name)"

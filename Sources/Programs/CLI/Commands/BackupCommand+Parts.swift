@@ -107,16 +107,11 @@ extension BackupCommand {
         func run() async throws {
             try await reportingErrors {
                 _ = try BackupMaker(place.directory)
-                try await onThread {
-                    let scratch = try PartScratch(
-                        place.directory.path + "/restoring-part", command: "martlet backup restore")
-                    defer { scratch.remove() }
-                    try restore(scratch)
-                }
+                try await onThread { try restore() }
             }
         }
 
-        private func restore(_ scratch: PartScratch) throws {
+        private func restore() throws {
             let (saved, target) = try names()
             var request: RestoreRequest = try source.request(on: place.directory)
             request.ownDirectory = place.directory
@@ -125,84 +120,46 @@ extension BackupCommand {
             let published = try? blockOn {
                 try await BackupListing.published(in: place.impatientStore())
             }
-            let origin = PartRecovery.Source(
-                request, isNamed: source.source != nil,
-                listed: try BackupListing.all(place.directory, published: published ?? []))
-            var steps: [(recovery: PartRecovery, preview: JSON, name: String)] = []
-            defer { for step in steps { step.recovery.discard() } }
-            for (_, parts) in Dictionary(grouping: saved, by: \.namespace).sorted(by: {
-                $0.key < $1.key
-            }) {
-                let recovery = try PartRecovery(
-                    parts, as: target, from: origin, into: place.directory, scratch: scratch,
-                    includesPrograms: includePrograms)
-                let preview: JSON = try recovery.preview(checks: true)
-                for line in recovery.lines { say(ChangeText.printable(line)) }
-                show(preview, in: recovery.target.namespace)
-                guard preview["items"] != [] else { continue }
-                if newName == nil { try warnOfMissingTrash(preview) }
-                steps.append(
-                    (
-                        recovery, preview,
-                        target?.description ?? parts.map(\.description).joined(separator: ", ")
-                    ))
-            }
-            guard !steps.isEmpty else { return say("nothing to restore") }
-            if dryRun { return }
-            if !yes { try requireConfirmation() }
-            do { for step in steps { try step.recovery.stage() } } catch {
-                throw CommandError("nothing was changed: \(CommandError(wrapping: error).message)")
-            }
-            var problems: [String] = []
-            for (index, step) in steps.enumerated() {
-                do {
-                    problems += try commit(step.recovery, after: step.preview, named: step.name)
-                } catch let error where index > 0 {
-                    problems.append(
-                        "\(step.name) is not restored: \(CommandError(wrapping: error).message)")
-                }
-            }
-            guard problems.isEmpty else {
+            var workflow = PartWorkflow(
+                saved, from: request,
+                listed: try BackupListing.all(place.directory, published: published ?? []),
+                into: place.directory)
+            workflow.newName = target
+            workflow.isSourceNamed = source.source != nil
+            workflow.includesPrograms = includePrograms
+            let mode: PartWorkflow.Mode =
+                dryRun ? .dryRun : yes ? .unattended : .asking { try requireConfirmation() }
+            switch try workflow.run(mode, report: report) {
+            case .nothingToRestore: say("nothing to restore")
+            case .previewed, .restored: break
+            case .partial(let problems):
                 throw CommandError(
                     ChangeText.printable(problems.joined(separator: "; ")), exitCode: 3)
             }
         }
 
-        /// Returns what remains to be done.
-        private func commit(_ recovery: PartRecovery, after preview: JSON, named target: String)
-            throws -> [String]
-        {
-            var preview = preview
-            // A long copy is not thrown away because a pod was replaced meanwhile.
-            if !yes, try recovery.preview(checks: false)["plan"] != preview["plan"] {
+        private func report(_ event: PartWorkflow.Event) throws {
+            switch event {
+            case .previewed(let preview):
+                for line in preview.lines { say(ChangeText.printable(line)) }
+                showChanges(preview)
+                if newName == nil { try warnOfMissingTrash(on: Array(preview.answer.nodes.values)) }
+            case .changed(let preview):
                 say("the cluster has changed since the preview")
-                preview = try recovery.preview(checks: true)
-                show(preview, in: recovery.target.namespace)
-                try requireConfirmation()
-            }
-            let result: JSON = try recovery.commit(plan: yes ? nil : preview["plan"]?.stringValue)
-            say("\(counted(result["items"]?.elements.count ?? 0, "object")) written")
-            if let revision: Int64 = result["revision"]?.intValue {
+                showChanges(preview)
+            case .committed(let answer):
+                say("\(counted(answer.writeCount, "object")) written")
+                guard let revision: Int64 = answer.revision else { return }
                 let first: String =
-                    result["barePods"] == [] ? "" : "; delete the pods without a controller first"
+                    answer.barePods.isEmpty ? "" : "; delete the pods without a controller first"
                 say(hinted("`martlet undo --change \(revision) --prune` takes this back") + first)
+            case .restored(let title, let isWhole):
+                say("restored \(title)" + (isWhole ? "" : ", but for what the notes name"))
             }
-            recovery.release(after: result)
-            guard recovery.problems.isEmpty else {
-                return [
-                    "\(target) is restored in part: " + recovery.problems.joined(separator: "; ")
-                ]
-            }
-            let isWhole: Bool = result["leftOut"] == 0 && !recovery.hasNotes
-            say("restored \(target)" + (isWhole ? "" : ", but for what the notes name"))
-            return []
         }
 
         /// The preview says that replaced data goes to the trash, which may keep nothing.
-        private func warnOfMissingTrash(_ preview: JSON) throws {
-            let nodes = (preview["nodes"]?.objectValue ?? JSONObject()).compactMap {
-                $0.value.stringValue
-            }
+        private func warnOfMissingTrash(on nodes: [String]) throws {
             guard !nodes.isEmpty else { return }
             let cluster = try SettingsAdministration(place.directory)
             let stored = try blockOn { try await cluster.read() }
@@ -215,10 +172,11 @@ extension BackupCommand {
                     + hinted(" it, first run `martlet config set volume-trash-retention 24h`"))
         }
 
-        private func show(_ preview: JSON, in namespace: String) {
-            for line in ChangeText.consequences(preview) { say(line) }
-            for line in ChangeText.writes(preview, tense: "will be ") { say(line) }
-            for name in (preview["barePods"]?.elements ?? []).map({ ChangeText.text($0["name"]) }) {
+        private func showChanges(_ preview: PartPreview) {
+            let (changes, namespace) = (preview.answer.changes, preview.target.namespace)
+            for line in ChangeText.consequences(changes) { say(line) }
+            for line in ChangeText.writes(changes, tense: "will be ") { say(line) }
+            for name in preview.answer.barePods.map({ ChangeText.printable($0.name) }) {
                 say(
                     "note: pod/\(name) has no controller; if this command ends before it is back,"
                         + hinted(" run `martlet undo pod/\(name) -n \(namespace)`"))

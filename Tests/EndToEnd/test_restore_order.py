@@ -1,0 +1,118 @@
+"""Which backup a restore takes, and when its pods start: docs/reference/restores.md."""
+
+import json
+import pathlib
+import re
+import shutil
+import tempfile
+import unittest
+
+from cluster import MARTLET, Cluster, run, wait_for
+from network import require_isolated_root
+from pods import resource
+from test_host_runbooks import CLAIM
+from test_join import PROCESS
+from test_restore_part import create, template, workload
+
+FLAGS = ["--disable", "proxy,dns,ingress"]
+# It puts off its end while its volume has the file `linger`.
+MEMBER = ("trap 'asked=1' TERM; touch /data/started;"
+          " until [ -n \"$asked\" ] && [ ! -e /data/linger ]; do sleep 0.2; done")
+
+
+class OrderTests(unittest.TestCase):
+    def setUp(self):
+        require_isolated_root()
+        self.folder = pathlib.Path(self.enterContext(tempfile.TemporaryDirectory()))
+        self.data = self.folder / ".martlet"
+        (self.folder / "backups").mkdir()
+
+    def start(self, directory, *flags, nodes=0):
+        self.cluster = Cluster(directory, replicas=1, nodes=nodes, flags=[*FLAGS, *flags])
+        self.addCleanup(self.cluster.close)
+        return self.cluster.up()
+
+    def martlet(self, words):
+        return run([MARTLET, *words.split()], cwd=self.folder, timeout=180).out
+
+    def kubectl(self, words):
+        return self.cluster.kubectl(*words.split()).out
+
+    def volume(self, member):
+        name = self.kubectl(f"get pvc data-db-{member} -ojsonpath={{.spec.volumeName}}")
+        return name and next(self.data.glob(f"node-*/storage/{name}"), None)
+
+    def await_members(self, count):
+        for member in range(count):
+            wait_for(f"db-{member}",
+                     lambda m=member: (path := self.volume(m)) and (path / "started").exists())
+            (self.volume(member) / "started").unlink()
+
+    def record(self, position):
+        self.kubectl("annotate configmap lock --overwrite --field-manager=Patroni leader=db-0"
+                     f" optime={position}")
+
+    def swap(self, command, slow, position):
+        """The slow member writes to the lock after the commit, as Patroni does when it stops."""
+        old = self.volume(slow)
+        (old / "linger").touch()
+        out = self.martlet(command + " --yes")
+        wait_for("the hold", lambda: "earlier volume to stop" in self.kubectl(
+            "get pod db-0 -ojsonpath={.status.conditions}"))
+        self.record(999)
+        self.assertEqual(self.kubectl("get pod db-0 -ojsonpath={.status.phase}"), "Pending")
+        pattern = ("" if slow == 2 else ".trash/*/") + old.name
+        [place] = wait_for("the old volume", lambda: list(old.parent.glob(pattern)))
+        (place / "linger").unlink()
+        self.await_members(2)
+        lock = json.loads(self.kubectl("get configmap lock -ojson"))
+        self.assertEqual(lock["metadata"]["annotations"]["optime"], str(position))
+        self.assertEqual(lock["data"], {"kept": "yes"})
+        return out
+
+    def test_no_member_starts_before_all_old_ones_have_stopped(self):
+        self.start(self.data, *PROCESS, nodes=2)
+        pod = template(MEMBER, terminationGracePeriodSeconds=600, topologySpreadConstraints=[{
+            "maxSkew": 1, "topologyKey": "kubernetes.io/hostname",
+            "whenUnsatisfiable": "DoNotSchedule", "labelSelector": {"matchLabels": {"app": "db"}}}])
+        create(self.cluster, "default", resource("ConfigMap", "lock", data={"kept": "yes"}),
+               workload("StatefulSet", "db", pod, replicas=2, volumeClaimTemplates=[
+                   {"metadata": {"name": "data"}, "spec": CLAIM}]))
+        self.await_members(2)
+        self.assertNotEqual(self.volume(0).parent, self.volume(1).parent)
+        self.record(1)
+        self.martlet("backup save backups/saved.backup --with-volumes")
+        self.record(2)
+        one = "backup restore backups --claim default/data-db-0"
+        preview = self.martlet(one + " --dry-run")
+        self.assertIn("pod/db-1 will go on running with the present data", preview)
+        self.assertNotIn("configmap/lock", preview)
+        out = self.swap(one + " --claim default/data-db-1", slow=1, position=1)
+        self.swap(re.search("`martlet (undo --change .*)`", out)[1], slow=1, position=2)
+        self.kubectl("scale statefulset db --replicas=3")
+        wait_for("db-2", lambda: (path := self.volume(2)) and (path / "started").exists())
+        self.swap("backup restore backups -n default", slow=2, position=1)
+
+    def test_a_backup_from_before_a_rollback_is_passed_over(self):
+        self.start(self.data)
+        self.cluster.stop()
+        run(["cp", "-a", str(self.data), str(self.folder / "image")])
+        self.cluster.up()
+        create(self.cluster, "default", *(resource("ConfigMap", f"lost-{n}") for n in range(200)))
+        self.martlet("backup save backups/abandoned.backup")
+        self.cluster.stop()
+        shutil.rmtree(self.data)
+        (self.folder / "image").rename(self.data)
+        self.cluster.up()
+        self.kubectl("create configmap kept")
+        self.martlet("backup save backups/current.backup")
+        note = "passed over abandoned.backup, which is from before the store was rolled back"
+        preview = "backup restore backups -n default --dry-run"
+        self.assertIn(note, self.martlet(preview))
+        # The store's revision passes that of the abandoned backup.
+        create(self.cluster, "default", *(resource("ConfigMap", f"new-{n}") for n in range(300)))
+        self.assertIn(note, self.martlet(preview))
+        self.cluster.stop()
+        self.assertIn(note, self.start(self.folder / "new", f"--restore={self.folder}/backups"))
+        self.assertEqual(self.kubectl("get configmaps -oname").split(),
+                         ["configmap/kept", "configmap/kube-root-ca.crt"])
