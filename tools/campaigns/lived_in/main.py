@@ -55,8 +55,6 @@ def arguments() -> argparse.Namespace:
         parser.error("--upgrade takes neither a campaign nor a command")
     if options.upgrade and options.hosts != 3:
         parser.error("--upgrade needs --hosts 3")
-    if options.campaign == "restore" and options.hosts != 1:
-        parser.error("the restore campaign has one host")
     if options.list and options.campaign == "why":
         parser.error("the why campaign draws its edits from the running cluster, and has no --list")
     if options.list and not options.campaign:

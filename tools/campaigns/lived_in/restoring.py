@@ -4,6 +4,7 @@ calls good. The ledger and `amcheck` then judge the result."""
 import calendar
 import json
 import random
+import re
 import threading
 import time
 from collections.abc import Iterator
@@ -12,7 +13,7 @@ from dataclasses import dataclass
 from functools import partial
 
 from campaigns.drills.ledger import Finding
-from campaigns.drills.site import NotYet, require
+from campaigns.drills.site import Host, NotYet, require
 
 from campaigns.lived_in.fixture import LivedIn
 
@@ -100,21 +101,44 @@ def promised_instant(cluster: LivedIn) -> int:
     return calendar.timegm(time.strptime(min(times), "%Y-%m-%dT%H:%M:%SZ"))
 
 
+def move_on(cluster: LivedIn) -> None:
+    """Writes more of the log than Patroni lets a new leader lack, as a day's work would."""
+    cluster.site.until("the database does not run", lambda: cluster.database.roles()[0].sql(
+        *["select txid_current()", "select pg_switch_wal()"] * 3))
+
+
+def start(cluster: LivedIn, host: Host, usual: list[str], *once: str) -> None:
+    host.launch([*usual, *once])
+    if not host.await_start():
+        raise Finding(f"{host.name} does not start after the restore: {host.said}")
+    host.service = host.usual = usual
+    cluster.import_image(host)
+
+
+def restore_cluster(cluster: LivedIn, is_copy: bool) -> None:
+    """All hosts lose their disks, and come back as docs/runbooks/restore-cluster.md says."""
+    hosts = cluster.nodes
+    for host in hosts:
+        host.power_off()
+        host.replace_disk()
+    password = f"--backup-password-file={cluster.password_file}"
+    listed = hosts[0].must(f"martlet backup list {cluster.repository} {password}")
+    writer = cluster.site.hosts[re.findall(r"(\w+) +repository ", listed)[-1]]
+    start(cluster, writer, ["martlet", "server", "--cluster-init"], password, "--backup-every=0",
+          f"--restore={cluster.repository}", *["--as-copy"] * is_copy)
+    for host in hosts:
+        if host is not writer and not is_copy:
+            writer.must(f"martlet node remove {host.name}")
+            start(cluster, host, ["martlet", "server", "--server", writer.url],
+                  "--token", writer.token("server"))
+
+
 def restore(cluster: LivedIn, way: str) -> None:
-    host = cluster.server
     if way in ("claims", "namespace"):
         part = "-n shop" if way == "namespace" else "--claim " + " --claim ".join(CLAIMS)
-        host.must(f"martlet backup restore {part} --yes")
-        return
-    host.power_off()
-    host.replace_disk()
-    host.launch([*host.usual, f"--restore={cluster.repository}", "--backup-every=0",
-                 f"--backup-password-file={cluster.password_file}",
-                 *(["--as-copy"] if way == "copy" else [])])
-    if not host.await_start():
-        raise Finding(f"the restore fails: {host.said}")
-    host.service = host.usual
-    cluster.import_image(host)
+        cluster.server.must(f"martlet backup restore {part} --yes")
+    else:
+        restore_cluster(cluster, is_copy=way == "copy")
 
 
 def play(cluster: LivedIn, step: Round) -> None:
@@ -131,6 +155,7 @@ def play(cluster: LivedIn, step: Round) -> None:
         raise Finding("the last good copy is older than the last good backup")
     site.until("the shop takes no transfer", client.transfer)
     latest = max(client.ledger.transfers.copy())
+    move_on(cluster)
     restore(cluster, step.way)
     cluster.restored_to(instant)
     if faults := cluster.settled_check().faults:
