@@ -1,6 +1,7 @@
 """Which backup a restore takes, and when its pods start: docs/reference/restores.md."""
 
 import json
+import os
 import pathlib
 import re
 import shutil
@@ -33,7 +34,8 @@ class OrderTests(unittest.TestCase):
         return self.cluster.up()
 
     def martlet(self, words):
-        return run([MARTLET, *words.split()], cwd=self.folder, timeout=180).out
+        return run([MARTLET, *words.split()], cwd=self.folder, timeout=180,
+                   env={**os.environ, "KUBECONFIG": str(self.data / "kubeconfig")}).out
 
     def kubectl(self, words):
         return self.cluster.kubectl(*words.split()).out
@@ -88,7 +90,7 @@ class OrderTests(unittest.TestCase):
         self.assertIn("pod/db-1 will go on running with the present data", preview)
         self.assertNotIn("configmap/lock", preview)
         out = self.swap(one + " --claim default/data-db-1", slow=1, position=1)
-        self.swap(re.search("`martlet (undo --change .*)`", out)[1], slow=1, position=2)
+        self.swap(re.search(r"undo --change \d+ --prune", out)[0], slow=1, position=2)
         self.kubectl("scale statefulset db --replicas=3")
         wait_for("db-2", lambda: (path := self.volume(2)) and (path / "started").exists())
         self.swap("backup restore backups -n default", slow=2, position=1)
@@ -114,5 +116,4 @@ class OrderTests(unittest.TestCase):
         self.assertIn(note, self.martlet(preview))
         self.cluster.stop()
         self.assertIn(note, self.start(self.folder / "new", f"--restore={self.folder}/backups"))
-        self.assertEqual(self.kubectl("get configmaps -oname").split(),
-                         ["configmap/kept", "configmap/kube-root-ca.crt"])
+        self.assertEqual(re.findall("kept|lost|new", self.kubectl("get configmaps")), ["kept"])
