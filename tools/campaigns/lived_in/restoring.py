@@ -15,9 +15,10 @@ from functools import partial
 from campaigns.drills.ledger import Finding
 from campaigns.drills.site import Host, NotYet, require
 
+from campaigns.lived_in import album
 from campaigns.lived_in.fixture import LivedIn
 
-CLAIMS = ("shop/data-db-0", "shop/data-db-1", "shop/files")
+CLAIMS = ("shop/data-db-0", "shop/data-db-1", "shop/files", *album.CLAIMS)
 
 
 @dataclass(frozen=True)
@@ -148,19 +149,21 @@ def play(cluster: LivedIn, step: Round) -> None:
         cluster.database.switch_over()
     site.until("the shop takes no files", partial(client.upload, 10))
     began = int(cluster.now())
-    with write_load(cluster):
+    with write_load(cluster), cluster.album.adding():
         back_up(cluster, step)
     instant = promised_instant(cluster)
     if instant < began:
         raise Finding("the last good copy is older than the last good backup")
     site.until("the shop takes no transfer", client.transfer)
     latest = max(client.ledger.transfers.copy())
+    # After trouble, the server may take a further backup by itself, which would have the accident.
+    if step.trouble == "none":
+        cluster.album.have_accident()
     move_on(cluster)
     restore(cluster, step.way)
     cluster.restored_to(instant)
     if faults := cluster.settled_check().faults:
         raise Finding("after the restore: " + "; ".join(faults))
-    # After trouble, the server may have taken a further backup by itself.
     if step.trouble == "none" and latest in [
             row[0] for row in client.ask("shop", "/books")["transfers"]]:
         raise Finding("the database was not restored at all")
