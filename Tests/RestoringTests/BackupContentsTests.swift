@@ -254,9 +254,9 @@ struct BackupContentsTests {
         try save(1, [agent("a1"), agent("s1")])
         #expect(try !save(2, [agent("a1"), torn]).isComplete)
         let (better, alone) = (try restore(2, older: [1]), try restore(2))
-        #expect(
-            better.notes[0].hasPrefix("volume of claim n/own on s1: saved: taken from \(file(1))"))
-        #expect(better.notes[1].hasPrefix("for claim n/own, passed over \(file(2))"))
+        // The other claims of its namespace go back with it.
+        #expect(better.notes.count { $0.contains("saved: taken from \(file(1))") } == 3)
+        #expect(better.notes.contains { $0.hasPrefix("for claim n/own, passed over \(file(2))") })
         #expect(alone.notes[1].hasPrefix("there is no good copy of claim n/own"))
         #expect(alone.volumes == better.volumes)
     }

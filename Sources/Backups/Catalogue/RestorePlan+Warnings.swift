@@ -18,7 +18,7 @@ extension RestorePlan {
                 return "\(Self.passing(newer)) (\(newer.copy.text))\(way)"
             case .setBack(let newer):
                 return "\(Self.passing(newer)), so that it matches the other claims of its"
-                    + " namespace; to take that good copy, restore this claim alone"
+                    + " namespace; to take that good copy, restore this claim alone from it"
             case .earlierVolume(let subject):
                 return "the data for \(subject) is that of a volume which it had earlier"
             case .noGoodCopy(let one):

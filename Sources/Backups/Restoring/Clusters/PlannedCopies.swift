@@ -44,7 +44,7 @@ struct PlannedCopies {
         (backups[choice.source.id] as? OpenRepositoryBackup)?.stored
     }
 
-    /// Gives `take` the archive of each copy in one of the plan's batches, as `OpenBackup.read` does.
+    /// Gives `take` the archive of each copy in a batch of the plan, as `OpenBackup.read` does.
     func read(
         _ batch: [RestorePlan.Choice],
         _ take: (RestorePlan.Choice, @escaping BackupFile.Source) throws -> Void

@@ -7,7 +7,7 @@ package import HostFiles
 import Objects
 import VolumeCopies
 
-/// Gives a new data directory the volumes that a `RestorePlan` chooses, and says what each claim got.
+/// Gives a new data directory the volumes that a `RestorePlan` chooses, and says what each got.
 /// Until `open` is called, the source is a snapshot.
 package struct VolumeRestore {
     let staging: DataDirectory
