@@ -23,6 +23,11 @@ struct HistoryTests {
         #expect(Moment("42", now: now) == .revision(42))
         #expect(Moment("1h30m", now: now) == .time(WallTime(seconds: 4600)))
         #expect(Moment("1970-01-01T01:00:10+01:00", now: now) == .time(WallTime(seconds: 10)))
+        #expect(Moment("1970-01-01 00:00:10Z", now: now) == .time(WallTime(seconds: 10)))
+        let large = Moment.revision(1_800_000_000)
+        #expect(
+            large.resolvingSeconds(newestRevision: 9) == .time(WallTime(seconds: 1_800_000_000)))
+        #expect(large.resolvingSeconds(newestRevision: 1_800_000_000) == large)
         #expect(Moment("99999999999999d", now: now) == .time(WallTime(seconds: 0)))
         for text in ["", "-1", "m", "10x", "1h30", "-5m", "yesterday", "99999999999999999999999d"] {
             #expect(Moment(text, now: now) == nil)

@@ -16,7 +16,7 @@ struct PartSourceFlags: ParsableArguments {
     @Argument(help: "A backup, a folder or rclone remote that holds some, or a repository.")
     var source: String?
 
-    @Option(help: "Take nothing later than this time (UTC), such as 2026-11-22T20:47:39Z.")
+    @Option(help: "Take nothing later than this time: 10m (ago), 14:05 or 2026-11-22T20:47:39Z.")
     var toTime: String?
 
     @Option(help: ArgumentHelp("The key that decrypts the backup.", valueName: "file"))
@@ -25,9 +25,7 @@ struct PartSourceFlags: ParsableArguments {
     @OptionGroup var password: RepositoryPasswordFlag
 
     func validate() throws {
-        if let toTime, WallTime(written: toTime) == nil {
-            throw ValidationError("--to-time is a time as 2026-11-22T20:47:39.5Z, not \(toTime)")
-        }
+        _ = try toTime.map(MomentArgument.restoreTime)
     }
 
     /// Without a source, it takes the backups of the server with this data directory.
@@ -36,7 +34,7 @@ struct PartSourceFlags: ParsableArguments {
             throw CommandError("name the backup, or a folder or remote that holds some")
         }
         var request = password.request(for: source, identity: backupIdentity)
-        request.time = toTime.flatMap { WallTime(written: $0) }
+        request.time = toTime.flatMap { try? MomentArgument.restoreTime($0) }
         return request
     }
 }

@@ -131,7 +131,7 @@ struct RestoreFlags: ParsableArguments {
             """, valueName: "file"))
     var restore: String?
 
-    @Option(help: "With --restore: the state at this time (UTC), such as 2026-11-22T20:47:39Z.")
+    @Option(help: "With --restore: the state as of 10m (ago), 14:05 or 2026-11-22T20:47:39Z.")
     var toTime: String?
 
     @Option(
@@ -150,9 +150,7 @@ struct RestoreFlags: ParsableArguments {
 
     func validate() throws {
         if asCopy, restore == nil { throw ValidationError("--as-copy needs --restore") }
-        if let toTime, WallTime(written: toTime) == nil {
-            throw ValidationError("--to-time is a time as 2026-11-22T20:47:39.5Z, not \(toTime)")
-        }
+        _ = try toTime.map(MomentArgument.restoreTime)
         if restore == nil, toTime != nil || backupIdentity != nil || withoutVolumes {
             throw ValidationError(
                 "--to-time, --backup-identity and --without-volumes need --restore")
@@ -162,7 +160,7 @@ struct RestoreFlags: ParsableArguments {
     var request: RestoreRequest? {
         guard let restore else { return nil }
         var request = RestoreRequest(source: restore)
-        request.time = toTime.flatMap { WallTime(written: $0) }
+        request.time = toTime.flatMap { try? MomentArgument.restoreTime($0) }
         request.identityPath = backupIdentity
         request.skipsVolumes = withoutVolumes
         request.isCopy = asCopy

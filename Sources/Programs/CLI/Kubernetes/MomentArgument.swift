@@ -1,15 +1,38 @@
 import ArgumentParser
+import Backup
 import Basics
 import Glibc
 import History
 import Objects
+import Supervisor
 
 /// A point in the past on the command line.
 enum MomentArgument {
+    /// Durations count from here, so that an argument means one time however often it is read.
+    private static let start: WallTime = .now()
+    private static let hasNotedUTC: Locked<Bool> = Locked(false)
+
+    /// Reads `--to-time`. It takes all that `undo --to` takes, but a number is always seconds since
+    /// 1970, and a date and time with seconds is in UTC unless it names a zone.
+    static func restoreTime(_ text: String) throws(ValidationError) -> WallTime {
+        if let time = WallTime(written: text) {
+            if (try? zoned(text)) != text, offset(at: time) != 0,
+                !hasNotedUTC.withLock({ exchange(&$0, with: true) })
+            {
+                say("note: --to-time \(text) is read as UTC; add an offset for another zone", to: 2)
+            }
+            return time
+        }
+        if case .time(let time)? = Moment(try zoned(text), now: start) { return time }
+        throw ValidationError(
+            "--to-time is a time as 2026-11-22T20:47:39.5Z or 14:05, or a duration ago as 10m, "
+                + "not \(text)")
+    }
+
     /// Gives a local time the user's zone, which the server does not know. Other text stays.
     static func zoned(_ text: String) throws(ValidationError) -> String {
         do {
-            return try LocalTime.resolve(text, now: .now(), offset: offset) ?? text
+            return try LocalTime.resolve(text, now: start, offset: offset) ?? text
         } catch {
             throw ValidationError(error.message)
         }

@@ -9,7 +9,7 @@ extension HistoryQuery {
         _ name: String, default fallback: String? = nil, _ past: Past, _ notes: inout [JSON]
     ) async throws(APIError) -> Int64 {
         guard let text: String = value(name) ?? fallback else { return past.newest }
-        switch Moment(text, now: now()) {
+        switch moment(text, past) {
         case .revision(let revision)?:
             guard revision <= past.newest else {
                 throw .badRequest("revision \(revision) is after the newest, \(past.newest)")
@@ -29,6 +29,10 @@ extension HistoryQuery {
         return past.oldest
     }
 
+    private func moment(_ text: String, _ past: Past) -> Moment? {
+        Moment(text, now: now())?.resolvingSeconds(newestRevision: past.newest)
+    }
+
     func retained(_ parameter: String, _ past: Past) async throws(APIError) -> Int64? {
         guard let revision: Int64 = try number(parameter) else { return nil }
         guard revision <= past.newest else {
@@ -42,7 +46,7 @@ extension HistoryQuery {
     /// Unlike a diff, a rewind does not settle for the oldest retained revision.
     func target(_ past: Past, _ reach: Int64) async throws(APIError) -> Int64 {
         let text: String = value("to") ?? ""
-        if case .time(let time)? = Moment(text, now: now()), time > now() {
+        if case .time(let time)? = moment(text, past), time > now() {
             throw .badRequest("\(text) is in the future")
         }
         var notes: [JSON] = []

@@ -10,7 +10,7 @@ package enum LocalTime {
     package static func resolve(_ text: String, now: WallTime, offset: (WallTime) -> Int64)
         throws(APIError) -> String?
     {
-        var parts = text.split(omittingEmptySubsequences: false) { $0 == " " || $0 == "T" }
+        var parts = text.split(omittingEmptySubsequences: false) { " Tt".contains($0) }
         if parts.count == 1 {
             let today = now.adding(seconds: offset(now)).rfc3339.prefix(10)
             parts = text.contains(":") ? [today, parts[0]] : [parts[0], "00:00"]

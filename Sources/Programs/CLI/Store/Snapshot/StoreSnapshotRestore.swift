@@ -26,7 +26,7 @@ struct StoreSnapshotRestore: ParsableCommand {
     @Option(help: "Data directory of the new cluster.") var dataDir: String
     @Option(help: "Store replicas: 1, 3 or 5.") var replicas = 3
     @Option(help: "Restore to this revision.") var toRevision: Int64?
-    @Option(help: "Restore to this time (UTC), such as 2026-11-22T20:47:39.5Z.")
+    @Option(help: "Restore to this time: 10m (ago), 14:05 or 2026-11-22T20:47:39.5Z.")
     var toTime: String?
     @Option(help: "Log archive directory; repeatable.")
     var archive: [String] = []
@@ -55,9 +55,7 @@ struct StoreSnapshotRestore: ParsableCommand {
             throw ValidationError("--to-revision or --to-time, not both")
         }
         if let toRevision, toRevision < 1 { throw ValidationError("--to-revision is at least 1") }
-        if let toTime, WallTime(written: toTime) == nil {
-            throw ValidationError("--to-time is a time as 2026-11-22T20:47:39.5Z, not \(toTime)")
-        }
+        _ = try toTime.map(MomentArgument.restoreTime)
     }
 
     func run() throws {
@@ -71,7 +69,9 @@ struct StoreSnapshotRestore: ParsableCommand {
 
     private var goal: RestoreGoal {
         if let toRevision { return .revision(toRevision) }
-        if let time = toTime.flatMap({ WallTime(written: $0) }) { return .time(time.milliseconds) }
+        if let time = toTime.flatMap({ try? MomentArgument.restoreTime($0) }) {
+            return .time(time.milliseconds)
+        }
         return archive.isEmpty && !Files.isDirectory(file) ? .snapshot : .everything
     }
 
