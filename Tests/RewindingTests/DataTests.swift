@@ -109,6 +109,21 @@ struct DataTests {
         #expect(outcome.writes.isEmpty && outcome.text.contains("data-db-1, which it had then"))
     }
 
+    @Test func pruningIsAdvisedOnlyIfItDeletesNoClaimThatWasInUse() throws {
+        let (set, map) = (try database(), try make(.configMap, "newer"))
+        let (bound, owned) = (
+            try storage("large").claim, try storage("data-db-0", owner: set).claim
+        )
+        let unbound = bound.edited { $0.spec["volumeName"] = nil }
+        func advises(then: [Object] = [], _ now: Object...) throws -> Bool {
+            try decide(then: then, now: now + [map]).text.contains("--prune")
+        }
+        #expect(try advises(unbound, set) && advises(then: [bound], bound))
+        #expect(try !advises(bound) && !advises(set, owned))
+        let sizes = try [0, 1].map { try database(replicas: $0, policy: "whenScaled") }
+        #expect(try !advises(then: [sizes[0]], sizes[1], owned))
+    }
+
     @Test func undoingACreationKeepsTheClaim() throws {
         let set = try database()
         let now = [set, try storage("data-db-0", owner: set).claim]
@@ -117,7 +132,7 @@ struct DataTests {
             try decide(subjects, then: [], now: now).applied(to: now).map(\.name) == ["data-db-0"])
         // Between two commits the set would take its claim back.
         let stepwise = try decide(subjects, then: [], now: now, isOneCommit: false)
-        #expect(stepwise.writes.isEmpty && stepwise.text.contains("--prune removes both"))
+        #expect(stepwise.writes.isEmpty && stepwise.text.hasSuffix("would be deleted with it"))
         let pruned = try decide(subjects, then: [], now: now, prunes: true)
         #expect(
             pruned.applied(to: now).isEmpty && pruned.text.contains("data-db-0 is deleted with"))

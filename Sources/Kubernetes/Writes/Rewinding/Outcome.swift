@@ -73,7 +73,7 @@ package struct Outcome: Sendable {
         remainders.append(Remainder(name: name, text: text))
     }
 
-    /// Rewords the hints for a command that has no `--prune`.
+    /// Takes `--prune` out of the hints.
     package mutating func withdrawPruning() {
         advice = advice.mapValues { _ in "delete it first" }
         remainders = remainders.map { old in

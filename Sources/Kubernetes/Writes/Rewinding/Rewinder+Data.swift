@@ -27,6 +27,7 @@ extension Rewinder {
         {
             target.asVolume.spec.persistentVolumeReclaimPolicy = Self.policy(now)
             target.asVolume.spec.claimRef = now.asVolume.spec.claimRef
+            noteSpared(now)
             outcome.addRemainder(
                 name,
                 "keeps its reclaim policy and claim, or it would be deleted; --prune allows it"
@@ -78,6 +79,7 @@ extension Rewinder {
         }) {
             return (older, ", which it had then too")
         }
+        for claim in claims { noteSpared(claim) }
         return claims.first { !mayLose($0) }.map { ($0, remedy($0)) }
     }
 
@@ -105,6 +107,7 @@ extension Rewinder {
         }
         var spared: Set<String> = []
         for danger in dangers() where !goes(danger) {
+            noteSpared(danger.holder)
             if danger.isDirect, rewind.isOneCommit, may("update", ObjectName(danger.holder)) {
                 continue
             }

@@ -209,7 +209,8 @@ extension Rewinder {
         if let reason: String = newInstallation(over: then) { return keepNewer(reason) }
         guard rewind.prunes else {
             return keepNewer(
-                "it was created again; --prune replaces it with the earlier one and its data")
+                "it was created again; --prune replaces it with the earlier one and its data, and "
+                    + "discards all that was written to the present one")
         }
         guard may("list", ObjectName(.pod, namespace: name.namespace, name: "")) else {
             return keepNewer("replacing it needs the permission to list pods")

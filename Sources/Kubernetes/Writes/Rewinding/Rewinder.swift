@@ -42,6 +42,8 @@ final class Rewinder {
     var refusedDefinitions: Set<ObjectName> = []
     /// The field managers of the programs whose state goes back with their volumes.
     var restoredPrograms: Set<String> = []
+    /// Whether `--prune` would delete a claim that has been in use.
+    var sparesUsedData: Bool = false
     /// From old to new.
     var uids: [String: String] = [:]
 
@@ -75,6 +77,7 @@ final class Rewinder {
         nameIdleExclusions()
         nameAbandonedReplicas()
         nameConsequences()
+        if sparesUsedData { outcome.withdrawPruning() }
     }
 
     // MARK: - Questions
@@ -145,7 +148,7 @@ final class Rewinder {
             if rewind.prunes || subject.supersedesRelease { return removals.append(subject) }
             if releases.contain(now) { return remove(created: subject, now) }
             if RewindMutant.isOn(.newerObjectsUnnamed) { return }
-            return outcome.leaveOut(subject.name, "it is newer; --prune removes it")
+            return keepUnpruned(subject.name, "it is newer")
         }
         if now.uid == then.uid { revert(subject, now) } else { putBack(subject, then, over: now) }
     }
@@ -182,7 +185,7 @@ final class Rewinder {
         let unedited: Object = Reversal(now, without: subject.edits).target
         let isEdited: Bool = !FieldChange.edits(from: unedited, to: now).isEmpty
         if !rewind.prunes, let reason = reasonToKeep(now, isEdited: isEdited) {
-            return outcome.leaveOut(name, reason + "; --prune removes it")
+            return keepUnpruned(name, reason)
         }
         if isEdited { outcome.notes.append("\(name) is removed with its later edits") }
         removals.append(subject)
