@@ -394,6 +394,17 @@ class Daily(DashboardTools, unittest.TestCase):
         self.confirm("Rewind")
         self.get("-n many cm needle-1")
 
+    def test_a_rewind_warns_first_of_the_data_that_stays(self):
+        self.start("word", resource("Secret", "db", stringData={"password": "old"}))
+        then = self.get("-n word secret db")["metadata"]["resourceVersion"]
+        self.kubectl('-n word patch secret db -p {"stringData":{"password":"new"}}')
+        self.go(f"/r/secrets?ns=word&at={then}")
+        self.click("Rewind to here", ".timebar")
+        self.expect(self.page.locator(".consequences > .bad:first-child p")).to_contain_text(
+            ["secret/db will get the earlier value of password", "from before that change"])
+        self.look("data-warning")
+        self.confirm("Rewind")
+
     def test_usage_in_lists_and_the_previews_of_an_edit_and_a_drain(self):
         self.start("try", deployment("web", container(IDLE)))
         self.kubectl("-n try create pdb web --selector=app=web --min-available=1")

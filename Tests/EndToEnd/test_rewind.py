@@ -289,7 +289,7 @@ class OnOwnStore(OnAnyStore, unittest.TestCase):
         self.assertIn("by-hand", out)
         self.assertNotIn("provisioned", out)
 
-    def test_a_client_without_a_session_is_grouped_by_its_objects(self):
+    def test_a_client_without_a_session_has_an_action_for_each_write(self):
         then = self.start("plain")
         client, path = Client(self.cluster, admin=True), "/api/v1/namespaces/plain/configmaps"
         client.create(path, {"metadata": {"name": "a"}})

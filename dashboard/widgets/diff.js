@@ -120,19 +120,25 @@ export function disclosure(summary, content, open) {
 
 const notesMax = 10;
 
-/** @param {string[]} notes The server's, which may start with a name such as `pod/web`. */
-export function noteList(notes) {
+/**
+ * @param {string[]} notes The server's, which may start with a name such as `pod/web`.
+ * @param {'warn' | 'bad'} tone
+ */
+export function noteList(notes, tone = 'warn') {
   /** @param {string[]} part */
   const lines = part =>
     part.map(note => h('p', '', `${/^\S+\//.test(note) ? note : capitalized(note)}.`));
   const rest = notes.slice(notesMax);
   return (
     notes.length > 0 &&
-    notice([
-      lines(notes.slice(0, notesMax)),
-      rest.length > 0 &&
-        disclosure(counted(rest.length, 'more note'), () => h('div', '', lines(rest)), false),
-    ])
+    notice(
+      [
+        lines(notes.slice(0, notesMax)),
+        rest.length > 0 &&
+          disclosure(counted(rest.length, 'more note'), () => h('div', '', lines(rest)), false),
+      ],
+      tone,
+    )
   );
 }
 

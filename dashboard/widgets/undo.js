@@ -157,7 +157,13 @@ function dialog(question, task) {
       const preview = await request({ to: time?.value.trim(), dryRun: true }, signal);
       if (signal.aborted) return;
       fill(result, previewOf(preview, question.verb));
-      fill(consequences, noteList(items(preview.consequences)));
+      // The consequences begin with the warnings.
+      const warnings = items(preview.dataWarnings);
+      fill(
+        consequences,
+        noteList(warnings, 'bad'),
+        noteList(items(preview.consequences).slice(warnings.length)),
+      );
       consequences.hidden = !consequences.firstChild;
       if (!preview.items.length) return;
       // A trial run can take long, and whoever is in a hurry need not wait for it.

@@ -24,7 +24,7 @@ class Contents:
     later: Sequence[int]
 
     def losses(self, owed: Collection[int], undone: Collection[int]) -> Iterator[str]:
-        """Yields a sentence for each. `undone` are the photos that a restore should have removed."""
+        """Yields a sentence for each. `undone` are photos that a restore should have removed."""
         rows, files = set(itertools.chain(*self.logs)), set(map(int, self.files))
         if lost := set(owed) - set(self.logs[0]):
             yield f"{len(lost)} of {len(owed)} acknowledged photos have no row: {some(lost)}"

@@ -21,6 +21,8 @@ public struct HistoryRequest: Sendable {
     public var planner: Planner?
     /// Without it, `why` knows neither ports nor logs.
     package var nodeQueries: (any NodeQueries)?
+    /// Without it, the preview of an undo knows no backup.
+    package var volumeBackups: VolumeBackup.Lister?
     let query: HistoryQuery
 
     /// What `martlet changes` calls the writes of a `Rewind`.

@@ -29,6 +29,7 @@ extension APIServer {
             pipeline: service.pipeline, authorizer: access.authorizer, user: identity.info,
             touched: touched, query: { query[$0] })
         call.planner = options.planner
+        call.volumeBackups = options.volumeBackups
         call.nodeQueries = tunnels
         var response = APIResponse(
             body: try await call.respond(

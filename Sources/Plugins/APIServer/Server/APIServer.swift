@@ -41,6 +41,8 @@ public final class APIServer: Sendable {
         public var auditLog: AuditLog?
         /// Without it, `/martlet/v1/plan` is not served.
         public var planner: Planner?
+        /// Without it, the preview of an undo knows no backup.
+        package var volumeBackups: VolumeBackup.Lister?
         /// Without it, aggregated APIs see every request as anonymous.
         public var frontProxy: FrontProxy?
         /// Without them, logs and streams reach only Martlet's agents.

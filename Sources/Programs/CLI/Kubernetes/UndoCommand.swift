@@ -218,7 +218,10 @@ struct UndoCommand: AsyncParsableCommand {
                 out.append(differs ? "what differs is not taken back" : "nothing to undo")
             }
         }
-        if !tense.isEmpty { out += ChangeText.consequences(result) }
+        let warnings: [JSON] = result["dataWarnings"]?.elements ?? []
+        out +=
+            tense.isEmpty
+            ? warnings.map { "warning: " + ChangeText.text($0) } : ChangeText.consequences(result)
         out += ChangeText.writes(result, tense: tense)
         if yes || dryRun, !restart, result["restarts"]?.elements.isEmpty == false {
             out.append("note: --restart evicts such pods as part of an undo")

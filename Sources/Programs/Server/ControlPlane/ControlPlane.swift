@@ -56,6 +56,7 @@ struct ControlPlane {
         options.connectionMemoryBytes = MemoryLimit.userConnectionBytes
         options.isOutOfService = isOutOfService
         options.planner = PlanProcess.planner(serviceRange: options.serviceRange, kubernetes)
+        options.volumeBackups = volumeBackups
         options.tokenKey = try AccessKeys(directory: directory).tokenKey()
         options.extendsPodTokens = { [settings] () async throws(APIError) -> Bool in
             try await settings.extendsPodTokens()

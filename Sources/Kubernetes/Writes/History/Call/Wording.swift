@@ -20,6 +20,12 @@ struct Wording {
         return shown + (rest > 0 ? ["\(rest) more objects are left out"] : [])
     }
 
+    /// The first few, and the number of the others.
+    static func list(_ names: [String]) -> String {
+        let rest: String = names.count > 5 ? " and \(names.count - 5) more" : ""
+        return names.prefix(5).joined(separator: ", ") + rest
+    }
+
     /// With the namespace, unless that is the call's own.
     func place(_ name: ObjectName) -> String {
         let isElsewhere: Bool = !["", namespace].contains(name.namespace)

@@ -6,10 +6,8 @@ import Rewinding
 struct Action: Sendable {
     /// The longest pause inside a run that the client names, or that Helm's record shows.
     static let longPauseSeconds: Int64 = 900
-    /// The longest pause between the writes of any other client.
-    private static let shortPauseSeconds: Int64 = 2
-    /// How many runs of one client may overlap.
-    private static let overlapMax: Int = 32
+    /// The longest pause between Helm's writes to a release before or after such a run.
+    static let shortPauseSeconds: Int64 = 10
 
     /// Who may share an action.
     struct Client: Hashable, Sendable {
@@ -28,7 +26,9 @@ struct Action: Sendable {
     private(set) var writes: [ClientWrite] = []
     /// Helm's record of this run, as it was while the run went on.
     private(set) var record: HelmRecord?
-    private var isOpen: Bool = false
+    /// Whether that record is still pending.
+    private(set) var isRunning: Bool = false
+    private var hooks: HelmHooks?
     private var keys: Set<Bytes> = []
 
     var first: ClientWrite { writes[0] }
@@ -53,44 +53,28 @@ struct Action: Sendable {
         return result
     }
 
-    /// Both the writes and the result are oldest first.
-    static func group(_ writes: [ClientWrite]) -> [Action] {
-        var actions: [Action] = []
-        var byClient: [Client: [Int]] = [:]
-        for write in writes {
-            let client = Client(write.author)
-            let recent: [Int] = Array(byClient[client]?.suffix(overlapMax).reversed() ?? [])
-            let found: Int? = recent.first { actions[$0].takes(write, isLatest: $0 == recent[0]) }
-            if found == nil {
-                byClient[client, default: []].append(actions.count)
-                actions.append(Action())
-            }
-            actions[found ?? actions.count - 1].add(write)
-        }
-        return actions
+    func reaches(_ write: ClientWrite, within seconds: Int64) -> Bool {
+        writes.last.map { write.time <= $0.time.adding(seconds: seconds) } ?? false
     }
 
-    private func takes(_ write: ClientWrite, isLatest: Bool) -> Bool {
-        if write.start == last.start { return true }
-        let isNear: Bool = write.time <= last.time.adding(seconds: Self.shortPauseSeconds)
-        let isInReach: Bool = write.time <= last.time.adding(seconds: Self.longPauseSeconds)
-        if write.author.session != nil { return isInReach }
-        guard let record else { return isLatest && isNear && !keys.contains(write.subject.key) }
-        guard write.release ?? record.release == record.release else { return false }
-        // A run that was killed leaves its record pending.
-        let startsRun: Bool = write.record?.verb != nil && write.record?.status != record.status
-        if isOpen { return isInReach && !startsRun && !(write.record != nil && write.isCreation) }
-        return isNear && record.verb == "uninstall" && write.record != nil && write.isDeletion
+    func hasHook(_ write: ClientWrite) -> Bool { hooks.map(write.isListed) ?? false }
+
+    /// For Helm's write to the same release while no run is known to go on. An uninstall ends by
+    /// deleting the records, and a run's record may lie outside the part of the history at hand.
+    func continues(with write: ClientWrite) -> Bool {
+        guard reaches(write, within: Self.shortPauseSeconds) else { return false }
+        guard let record else { return !keys.contains(write.subject.key) }
+        return record.verb == "uninstall" && write.record != nil && write.isDeletion
     }
 
-    private mutating func add(_ write: ClientWrite) {
+    mutating func add(_ write: ClientWrite) {
         writes.append(write)
         keys.insert(write.subject.key)
         guard let written: HelmRecord = write.record, write.author.session == nil else { return }
         if record == nil, written.verb != nil, !write.isDeletion {
-            (record, isOpen) = (written, true)
+            (record, hooks, isRunning) = (written, write.hooks, true)
         } else if written.version == record?.version, written.verb == nil || write.isDeletion {
-            isOpen = false
+            isRunning = false
         }
     }
 }

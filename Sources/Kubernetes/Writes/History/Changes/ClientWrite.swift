@@ -3,6 +3,7 @@ import Journal
 import Kinds
 import Objects
 import Rewinding
+import Views
 
 /// What is kept of one write by a person, a pipeline or a program. It holds no values.
 struct ClientWrite: Sendable {
@@ -22,6 +23,18 @@ struct ClientWrite: Sendable {
     let paths: [String]
     let record: HelmRecord?
     let release: String?
+    /// Set if the write makes a record pending.
+    let hooks: HelmHooks?
+    /// The object's `generateName`.
+    let namePrefix: String?
+
+    var startsHelmRun: Bool { hooks != nil }
+    var isByHelm: Bool { record != nil || author.manager.lowercased().contains("helm") }
+
+    func isListed(in hooks: HelmHooks) -> Bool {
+        hooks.lists(
+            subject.kind, namespace: subject.namespace, name: subject.name, prefix: namePrefix)
+    }
 
     /// Nil if the change is no part of an action.
     init?(_ change: ObjectChange, start: Int64) {
@@ -44,6 +57,10 @@ struct ClientWrite: Sendable {
         }
         record = HelmRecord(object)
         release = HelmRecord.release(of: object)
+        let earlier: String? = change.before.flatMap { HelmRecord($0) }?.status
+        let starts: Bool = record?.verb != nil && record?.status != earlier
+        hooks = starts ? HelmHooks(record: object) : nil
+        namePrefix = MetaV1.ObjectMeta(object.metadata).generateName.ifPresent
     }
 }
 

@@ -27,6 +27,7 @@ struct WriteScan {
     private var windows: [[ClientWrite]] = []
     private var width: Int64
     private(set) var bytes: Int = 0
+    private var unpackedBytes: Int = 0
     private(set) var count: Int = 0
     /// The commits that start after this revision have been read.
     private(set) var position: Int64
@@ -43,7 +44,7 @@ struct WriteScan {
 
     /// Oldest first.
     var writes: [ClientWrite] { windows.reversed().flatMap { $0 } }
-    var isSpent: Bool { bytes > Self.bytesMax || count > Self.writesMax }
+    var isSpent: Bool { max(bytes, unpackedBytes) > Self.bytesMax || count > Self.writesMax }
 
     /// Reads one more stretch towards `floor`. False if that is reached or the budget is spent.
     mutating func advance(to floor: Int64) async throws(APIError) -> Bool {
@@ -118,7 +119,9 @@ struct WriteScan {
                 guard event.keyValue.modRevision >= commit.start else { continue }
                 bytes += event.keyValue.value.count + (event.previous?.value.count ?? 0)
                 if isSpent, !windows.isEmpty { return nil }
-                if let write: ClientWrite = try await write(event, commit) { found.append(write) }
+                guard let write: ClientWrite = try await write(event, commit) else { continue }
+                unpackedBytes += write.hooks?.cost ?? 0
+                found.append(write)
             }
         }
         return found

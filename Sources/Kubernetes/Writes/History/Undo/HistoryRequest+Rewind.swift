@@ -17,6 +17,7 @@ extension HistoryRequest {
             if let change {
                 let found: Action = try await self.action(change, past, reader.access)
                 try await reader.add(found)
+                try await reader.noteUnlinkedWrites(beside: found)
                 (action, base) = (found, found.first.start - 1)
             } else {
                 var ignored: [JSON] = []
@@ -49,6 +50,9 @@ extension HistoryRequest {
         guard query("plan") ?? outcome.fingerprint == outcome.fingerprint else {
             throw .refusal("an object has changed since the preview; nothing was undone")
         }
+        // A restore or a move brings the data along.
+        let warnings: [String] =
+            undoCommand == "undo" ? try await DataWarnings(reader, outcome).sentences() : []
         let written: StagedCommit? = try await UndoWriter(self, reader.past, outcome).write(
             isOneCommit: reader.rewind.isOneCommit, isDryRun: try query.flag("dryRun"),
             advice: advice)
@@ -62,7 +66,8 @@ extension HistoryRequest {
         if checks { restarts = await check(commit, outcome, reader) }
         var result: JSON = commit.json(showsSecrets: showsSecrets)
         result["plan"] = .string(outcome.fingerprint)
-        result["consequences"] = .array(outcome.consequences.map(JSON.string))
+        result["consequences"] = .array((warnings + outcome.consequences).map(JSON.string))
+        result["dataWarnings"] = .array(warnings.map(JSON.string))
         result["leftOut"] = .integer(Int64(outcome.remainders.count + reader.omissions.count))
         result["restarts"] = restarts.map(JSON.array)
         return result

@@ -86,6 +86,7 @@ extension HistoryRequest {
             reader.omissions.append("what the same command had deleted before is left out")
         }
         try await reader.add(container: subject, deletedBy: action)
+        if let action { try await reader.noteUnlinkedWrites(beside: action) }
     }
 
     private func requireHome(of subject: ObjectName, _ past: Past) async throws(APIError) {

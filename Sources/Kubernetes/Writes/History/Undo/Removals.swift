@@ -5,8 +5,8 @@ import Store
 
 /// When keys were removed. One scan of the history serves all objects of an undo.
 final class Removals {
-    /// The revisions at which one object was created and removed.
-    typealias Life = (start: Int64, end: Int64)
+    /// The revisions at which one object was created, last written and removed.
+    typealias Life = (start: Int64, written: Int64, end: Int64)
 
     private let past: Past
     private var lives: [Bytes: [Life]] = [:]
@@ -25,7 +25,10 @@ final class Removals {
         try await past.deletions(in: .prefix(Bytes("/registry/".utf8)), after: start) { event in
             guard !events.contains(event.keyValue.key) else { return }
             found[event.keyValue.key, default: []].append(
-                (event.previous?.createRevision ?? 0, event.keyValue.modRevision))
+                (
+                    event.previous?.createRevision ?? 0, event.previous?.modRevision ?? 0,
+                    event.keyValue.modRevision
+                ))
         }
         (lives, floor) = (found, start)
         return lives

@@ -68,9 +68,10 @@ extension StateReader {
                 let lock = ObjectName(.endpoints, namespace: name.namespace, name: name.name)
                 try await addCompanion(lock, .state, at: end.intact)
             } else if name.kind.custom != nil, end.removal.program != nil,
-                end.request.revision < end.removal.revision, let user = end.removal.author?.user
+                end.request.revision < end.removal.revision, let user = end.removal.author?.user,
+                let resource = end.request.before
             {
-                cleanups.append((name.namespace, user, end.intact..<end.removal.revision))
+                cleanups.append((resource, user, end.intact..<end.removal.revision))
             }
         }
         if saved == nil { try await addProgramsObjects(after: base, cleanups, closings) }
@@ -166,7 +167,7 @@ extension StateReader {
     // MARK: - What programs had
 
     /// The revisions in which an operator ran the finalizer of a custom resource that returns.
-    private typealias Cleanup = (namespace: String, user: String, revisions: Range<Int64>)
+    private typealias Cleanup = (resource: Object, user: String, revisions: Range<Int64>)
 
     /// Adds what operators deleted in these cleanups. To a rewind it also adds what programs
     /// created after its time and others deleted, since the last state may name such an object.
@@ -191,14 +192,19 @@ extension StateReader {
             {
                 isNewer = try await creation(name, nil, at: lives[0].start).program != nil
             }
-            let own: [Cleanup] = cleanups.filter { $0.namespace == name.namespace }
+            let own: [Cleanup] = cleanups.filter { $0.resource.namespace == name.namespace }
             guard isNewer || !own.isEmpty, let end = try await ending(of: name, at: life.end) else {
                 continue
             }
-            let isCleanup: Bool = own.contains {
+            var isCleanup: Bool = own.contains {
                 $0.user == end.request.author?.user && $0.revisions.contains(end.request.revision)
             }
             let isOwned: Bool = end.request.before?.ownerReferences.isEmpty == false
+            if isCleanup, !isOwned, rewound == nil, places[name] == nil,
+                let part = end.request.before
+            {
+                isCleanup = try await belongs(part, to: own.map(\.resource), at: end.intact)
+            }
             if let index: Int = places[name] {
                 guard isCleanup, rewind.subjects[index].now == nil else { continue }
                 rewind.subjects[index].decidingProgram = nil

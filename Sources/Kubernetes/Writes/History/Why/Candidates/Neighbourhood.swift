@@ -122,7 +122,7 @@ package struct Neighbourhood {
 
 extension Object {
     /// Only for a workload or a pod.
-    fileprivate var podTemplate: CoreV1.PodTemplateSpec {
+    var podTemplate: CoreV1.PodTemplateSpec {
         switch kind {
         case .pod: CoreV1.PodTemplateSpec(self)
         case .cronJob: BatchV1.CronJob(self).spec.jobTemplate.spec.template

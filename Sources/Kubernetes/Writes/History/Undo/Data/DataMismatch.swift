@@ -1,0 +1,46 @@
+import Documents
+import Objects
+package import Rewinding
+
+/// A setting that an undo takes back, while the data that has followed it stays.
+package struct DataMismatch: Sendable {
+    /// A part of an object.
+    enum Setting: Sendable {
+        case mounts
+        case image(container: String)
+        case keys([String])
+        case variables([String])
+        case spec
+    }
+
+    /// The workload, Secret or Job that the warning is about.
+    package let name: ObjectName
+    /// Continues a sentence that starts with the name. It holds no secret value.
+    package let text: String
+    /// The claims with the data, as far as they are known.
+    var claims: [String] = []
+    /// The object after the undo, or without a setting, as it was last.
+    let target: Object
+    /// Nil if the change was the creation of the object.
+    let setting: Setting?
+    /// Whether the present value has never taken effect, as with an image that cannot be pulled.
+    /// The warning then holds only if there was another value in between.
+    package var isUntried: Bool = false
+
+    init(_ target: Object, _ setting: Setting?, claims: [String], _ text: String) {
+        (name, self.target, self.setting) = (ObjectName(target), target, setting)
+        (self.claims, self.text) = (claims, text)
+    }
+
+    /// The setting in one version of the object.
+    func value(in version: Object) -> [String?] {
+        switch setting {
+        case .mounts?: Workload(version).mounts.map { "\($0)" }
+        case .image(let container)?: [Workload(version).images[container]]
+        case .keys(let keys)?: keys.map { version.texts[$0] }
+        case .variables(let names)?: names.map { Workload(version).variables[$0] }
+        case .spec?: [version.spec.description]
+        case nil: []
+        }
+    }
+}

@@ -1,0 +1,101 @@
+import Basics
+import Documents
+import Kinds
+import Objects
+import Rewinding
+
+/// A database keeps its passwords in its data, so it does not follow a Secret that goes back.
+extension DataSurvey {
+    private static let databases: [String] = [
+        "database", "datasource", "postgres", "pgpass", "mysql", "maria", "mongo", "mssql", "jdbc",
+        "clickhouse", "cassandra", "elastic", "rabbit",
+    ]
+    private static let outcome: String =
+        "a database that was given the newer password keeps it, and will refuse the earlier one"
+
+    func passwords(_ change: Change) -> [DataMismatch] {
+        storedPasswords(change) + passwordVariables(change)
+    }
+
+    private func storedPasswords(_ change: Change) -> [DataMismatch] {
+        let (name, old, new) = (ObjectName(change.old), change.old.texts, change.new.texts)
+        var mounts: [Workload.Mount] = []
+        let keys: [String] = old.keys.sorted().filter { key in
+            guard let present = old[key], let earlier = new[key], present != earlier else {
+                return false
+            }
+            let readers = (workloads + restored).map(Workload.init).filter {
+                $0.reads(key, of: name)
+            }
+            let names: [String] =
+                [key]
+                + readers.flatMap(\.references).filter { $0.source == name && $0.key == key }
+                .map(\.variable)
+            let data = readers.flatMap(\.mounts).filter(holdsData)
+            guard Self.isPassword(named: names, present, earlier),
+                !data.isEmpty || Self.namesDatabase(names + [name.name], present)
+            else { return false }
+            mounts += data
+            return true
+        }
+        guard !keys.isEmpty else { return [] }
+        return [
+            DataMismatch(
+                change.new, .keys(keys), claims: claimNames(mounts),
+                "will get the earlier value of \(Wording.list(keys)); \(Self.outcome)")
+        ]
+    }
+
+    /// For a password in the template, or a template that takes it from another Secret.
+    private func passwordVariables(_ change: Change) -> [DataMismatch] {
+        let workload = Workload(change.old)
+        let (old, new) = (workload.variables, Workload(change.new).variables)
+        let data = workload.mounts.filter(holdsData)
+        let names: [String] = old.keys.sorted().filter { name in
+            guard let present = old[name], let earlier = new[name], present != earlier else {
+                return false
+            }
+            return Self.isPassword(named: [name], present, earlier)
+                && (!data.isEmpty || Self.namesDatabase([name], present))
+        }
+        guard !names.isEmpty else { return [] }
+        return [
+            DataMismatch(
+                change.new, .variables(names), claims: claimNames(data),
+                "will get the earlier setting of \(Wording.list(names)); \(Self.outcome)")
+        ]
+    }
+
+    private static func words(_ text: some StringProtocol) -> [Substring] {
+        text.lowercased().split { !$0.isLetter }
+    }
+
+    private static func saysPassword(_ text: some StringProtocol) -> Bool {
+        words(text).contains {
+            $0.contains("passw") || ["pass", "pgpass", "pwd", "pw"].contains($0)
+        }
+    }
+
+    /// Whether the two values are passwords, or are URLs or files whose passwords differ.
+    private static func isPassword(named names: [String], _ one: String, _ other: String) -> Bool {
+        func embedded(in text: String) -> [Substring] {
+            text.split { $0.isNewline || $0 == ";" || $0 == "&" }.compactMap { line in
+                if let start = line.firstRange(of: "://")?.upperBound,
+                    let end = line[start...].lastIndex(of: "@")
+                {
+                    return line[start..<end].drop { $0 != ":" }
+                }
+                return saysPassword(line) ? line : nil
+            }
+        }
+        return names.contains { saysPassword($0) } || embedded(in: one) != embedded(in: other)
+    }
+
+    private static func namesDatabase(_ names: [String], _ value: String) -> Bool {
+        let scheme = value.firstRange(of: "://").map { String(value[..<$0.lowerBound]) }
+        return (names + [scheme].compactMap(\.self)).flatMap { words($0) }.contains { word in
+            word == "pg" || word.hasPrefix("db") || word.hasSuffix("db")
+                || databases.contains { word.contains($0) }
+        }
+    }
+}

@@ -1,0 +1,203 @@
+import Basics
+import Documents
+import Identity
+import Kinds
+import Objects
+import Rewinding
+import Store
+import Views
+
+/// Reads what a `DataSurvey` needs, and words its results with the backup that precedes each.
+/// It uses only objects that the caller may list.
+final class DataWarnings {
+    private static let shownMax: Int = 20
+    /// How many versions of an object are searched for the change of a setting.
+    private static let versionsMax: Int = 2000
+    private static let workloadKinds: [ResourceKind] = [
+        .deployment, .statefulSet, .daemonSet, .cronJob, .pod,
+    ]
+
+    private let reader: StateReader
+    private let outcome: Outcome
+    private let past: Past
+    /// By subject, the revision to which it returns.
+    private let bases: [ObjectName: Int64]
+    private let base: Int64
+    private var backups: [VolumeBackup]?
+
+    init(_ reader: StateReader, _ outcome: Outcome) {
+        (self.reader, self.outcome, past) = (reader, outcome, reader.past)
+        bases = Dictionary(reader.rewind.subjects.map { ($0.name, $0.revision) }) { $1 }
+        base = bases.values.min() ?? reader.past.newest
+    }
+
+    func sentences() async throws(APIError) -> [String] {
+        var (result, count): ([String], Int) = ([], 0)
+        for (namespace, var survey) in try await surveys().sorted(by: { $0.key < $1.key })
+        where !survey.changes.isEmpty || !survey.removed.isEmpty {
+            try await complete(&survey, in: namespace)
+            for found in survey.mismatches {
+                guard count < Self.shownMax else {
+                    return result + ["more settings go back without their data than are shown here"]
+                }
+                guard let change = try await change(behind: found) else { continue }
+                count += 1
+                let advice = try await advice(for: found, change: change, survey)
+                // Warnings that share a backup name it once, after the last of them.
+                if result.last == advice { result.removeLast() }
+                result += ["\(reader.request.wording.place(found.name)) \(found.text)", advice]
+            }
+        }
+        return result
+    }
+
+    // MARK: - Reading
+
+    /// By namespace, with the writes filled in.
+    private func surveys() async throws(APIError) -> [String: DataSurvey] {
+        var surveys: [String: DataSurvey] = [:]
+        for write in outcome.writes {
+            let (object, kind) = (write.object, write.object.kind)
+            let hasPods = Self.workloadKinds.contains(kind) || object.hasPodTemplate
+            guard kind.isNamespaced, HelmRecord(object) == nil,
+                hasPods || kind == .secret || kind == .configMap || kind.custom != nil,
+                !hasPods || object.controllerOwner == nil
+            else { continue }
+            var old: Object?
+            switch write {
+            case .update(_, let stored), .revive(_, let stored), .replace(_, let stored):
+                old = stored
+            case .delete where hasPods:
+                surveys[object.namespace, default: DataSurvey()].removed.append(object)
+            case .delete: break
+            case .create:
+                old = try await laterVersion(of: ObjectName(object))
+                if hasPods {
+                    surveys[object.namespace, default: DataSurvey()].restored.append(object)
+                }
+            }
+            guard let old, kind != .job, old.spec != object.spec || old.texts != object.texts else {
+                continue
+            }
+            surveys[object.namespace, default: DataSurvey()].changes.append((old, object))
+        }
+        return surveys
+    }
+
+    /// The last version of a deleted object, if it was written after the one that returns.
+    private func laterVersion(of name: ObjectName) async throws(APIError) -> Object? {
+        guard let base = bases[name],
+            let life = try await reader.removals.of(name.key, after: base).first,
+            life.written > base
+        else { return nil }
+        return try await reader.ending(of: name, at: life.end)?.request.before
+    }
+
+    private func complete(_ survey: inout DataSurvey, in namespace: String) async throws(APIError) {
+        for kind in Self.workloadKinds {
+            survey.workloads += try await list(kind, in: namespace) ?? []
+        }
+        // A replaced claim gets its earlier data, but a restored one has the data that it had last.
+        survey.claims = try await list(.persistentVolumeClaim, in: namespace)?.filter {
+            if case .replace? = outcome.write(to: ObjectName($0)) { false } else { true }
+        }
+        for case .create(let claim) in outcome.writes
+        where claim.kind == .persistentVolumeClaim && claim.namespace == namespace {
+            survey.claims?.append(claim)
+        }
+        guard let jobs = try await list(.job, in: namespace) else { return }
+        if reader.rewound == nil { survey.ownJobs = Set(bases.keys.filter { $0.kind == .job }) }
+        let range = ResourceKind.job.prefix(namespace: namespace)
+        let deleted = try await reader.removals.all(after: base).filter { range.contains($0.key) }
+        var all = jobs
+        for (key, lives) in deleted.sorted(by: { isOrderedBefore($0.key, $1.key) }) {
+            for life in lives where life.end > base {
+                let last = try await past.value(key, at: max(life.written, past.oldest))
+                if let job = try? Past.decode(last, .job) { all.append(job) }
+            }
+        }
+        for job in all.sorted(by: { $0.revision < $1.revision }) {
+            // A Job that an undo has restored as finished did not run again.
+            let start = try await creation(of: job)
+            if start > base, try await !reader.creation(ObjectName(job), job, at: start).isByUndo {
+                survey.newerJobs.append(job)
+            } else {
+                survey.olderJobs.append(job)
+            }
+        }
+    }
+
+    /// Nil without permission. A value that cannot be decoded must not stop the undo of others.
+    private func list(_ kind: ResourceKind, in namespace: String) async throws(APIError)
+        -> [Object]?
+    {
+        let all = ObjectName(kind, namespace: namespace, name: "")
+        guard try await reader.access.reach(all)?.oldest ?? .max <= base else { return nil }
+        return try await past.objects(kind, in: namespace, maySkip: { _ in true })
+    }
+
+    private func creation(of object: Object) async throws(APIError) -> Int64 {
+        try await past.value(object.key, at: max(object.revision, past.oldest))?.createRevision ?? 0
+    }
+
+    // MARK: - The backup
+
+    /// The revision at which the setting left the value that returns; nil if no other value has
+    /// ever taken effect. Where the history does not show that, it is the first one taken back.
+    private func change(behind found: DataMismatch) async throws(APIError) -> Int64? {
+        guard found.setting != nil else { return try await creation(of: found.target) }
+        let (base, wanted) = (bases[found.name] ?? base, found.value(in: found.target))
+        let gaps = try await reader.removals.of(found.name.key, after: base).map(\.end)
+        var timeline = Timeline(past, found.name, deletions: gaps)
+        var (values, first): (Set<[String?]>, Int64) = ([], base + 1)
+        for _ in 0..<Self.versionsMax {
+            let step: ObjectChange?
+            do { step = try await timeline.next() } catch {
+                guard error.reason == Past.unreadable else { throw error }
+                break
+            }
+            guard let step, step.revision > base else {
+                return found.isUntried && values.count == 1 ? nil : first
+            }
+            guard let value = step.after.map(found.value), value != wanted else { continue }
+            values.insert(value)
+            first = step.revision
+        }
+        return base + 1
+    }
+
+    private func advice(for found: DataMismatch, change: Int64, _ survey: DataSurvey)
+        async throws(APIError) -> String
+    {
+        var start: Int64 = change
+        for claim in survey.claims ?? [] where found.claims.contains(claim.name) {
+            guard try await isBackedUp(claim) else {
+                return "backups do not hold the data of \(ObjectName(claim))"
+            }
+            let then = try await past.value(claim.key, at: max(change - 1, past.oldest))
+            guard let birth = then?.createRevision else { continue }
+            // A claim that was restored or moved is in the backups from before that, too.
+            let isNew = try await !reader.creation(ObjectName(claim), nil, at: birth).isByUndo
+            start = min(start, isNew && birth > past.oldest ? birth : 0)
+        }
+        do {
+            if backups == nil { backups = try await reader.request.volumeBackups?() }
+        } catch {
+            return "the backups could not be listed; `martlet backup list` says why"
+        }
+        return VolumeBackup.advice(
+            backups ?? [], within: (found.claims.isEmpty ? 0 : start)..<change,
+            time: try await past.time(at: max(change, past.oldest)),
+            showsLocation: reader.request.user.groups.contains(UserInfo.mastersGroup))
+    }
+
+    private func isBackedUp(_ claim: Object) async throws(APIError) -> Bool {
+        guard claim.annotation("martlet.io/backup-exclude") != "true" else { return false }
+        guard let name = claim.namedVolume else { return true }
+        let stored = try await past.value(name.key, at: past.newest)
+        let volume = outcome.write(to: name)?.object ?? (try? Past.decode(stored, name.kind))
+        return volume.map {
+            $0.annotation("pv.kubernetes.io/provisioned-by") == "martlet.io/local-path"
+        } ?? true
+    }
+}
