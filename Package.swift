@@ -11,7 +11,7 @@ let isQuick: Bool = profile == "quick"
 let hot: [String] = words(
     "Basics Documents HTTP Store Raft LMDB WriteAheadLog Keyspace ReplicaCore Replica LocalStore "
         + "RemoteStore Backup EtcdMessages EtcdAPI Simulator Catalogue BackupPlanner"
-        + " BackupPlannerTests")
+        + " BackupPlannerTests Watchdog")
 
 /// No request, packet or pod start spends time in these, so they are optimized for size.
 let cold: [String] = words(
@@ -132,6 +132,8 @@ let modules: [Target] = [
     module("Support/Host", "Basics Subprocess SystemPackage"),
     // Document formats: JSON, YAML, the protobuf wire format.
     module("Support/Documents", "Basics CYAML"),
+    // Tells a stalled part from a slow one, as a pure rule.
+    module("Support/Watchdog", ""),
     // The budget of each file system.
     module("Support/Disks", "Host"),
     // Offsets from UTC, read from tzdata.
@@ -164,7 +166,7 @@ let modules: [Target] = [
     // The segmented log on disk.
     module("Storage/WriteAheadLog", "Raft"),
     // A replica without threads, sockets or clock.
-    module("Storage/ReplicaCore", "Keyspace WriteAheadLog"),
+    module("Storage/ReplicaCore", "Keyspace Watchdog WriteAheadLog"),
     // Threads and peer transport around that core.
     module("Storage/Replica", "HTTP ReplicaCore Logging NIOCore NIOPosix NIOSSL NIOTLS"),
     // The store protocol on a replica in this process.
@@ -477,6 +479,7 @@ let unitTests: [Target] = [
     tests("StoreJudgement", "StoreJudgement"),
     tests("Streams", "PKI Streams NIOCore NIOPosix"),
     tests("TimeZones", "TimeZones"),
+    tests("Watchdog", "Basics Watchdog"),
     tests("WebTokens", "WebTokens"),
     tests("WriteAheadLog", "WriteAheadLog"),
 ]

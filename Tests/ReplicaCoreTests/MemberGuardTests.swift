@@ -36,6 +36,7 @@ import Testing
         let fixture = try leader()
         _ = try fixture.ask(.changeMembers(request))
         try fixture.tick { [fixture.message(from: 3, .heartbeatResponse(read: 0))] }
+        try fixture.tick { [fixture.message(from: 3, .appended(index: 2))] }
         #expect(fixture.core.raft?.membership.voters == [1, 3])
     }
 
@@ -49,6 +50,8 @@ import Testing
         let fixture = try leader()
         try fixture.tick(ticks) { [fixture.message(.heartbeatResponse(read: 0))] }
         _ = try fixture.ask(.changeMembers(.replace(name: "replica-3")))
+        try fixture.acknowledge()
+        try fixture.tick()
         #expect(fixture.core.raft?.membership.contains(3) == (ticks == 1))
     }
 }

@@ -32,6 +32,10 @@ import Testing
         #expect(refused > 0)
     }
 
+    @Test func aQuorumServesBesideHungDisks() throws {
+        #expect(try sum(.servedWithHungDisk) { $0.hangsDisks && $0.replicas == 3 } > 0)
+    }
+
     @Test func readsWithoutBarrierAreReached() throws {
         #expect(try sum(.readAlone) { $0.replicas == 1 } > 0)
     }

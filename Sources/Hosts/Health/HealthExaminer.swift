@@ -137,7 +137,7 @@ package final class HealthExaminer: Sendable {
             report.add(unreadable: objects.unreadable)
             state.withLock { [objects] in $0.survey = ObjectSurvey(after: objects) }
         } catch {
-            report.failure = (error as? StoreError)?.message ?? "\(error)"
+            report.failure = admin?.problem ?? (error as? StoreError)?.message ?? "\(error)"
         }
         return (report, UInt64(objects.count))
     }

@@ -72,6 +72,15 @@ import Glibc
         return Array(items[head...])
     }
 
+    /// Takes the waiting items that match, and leaves the others in their order.
+    func take(where matches: (Element) -> Bool) -> [Element] {
+        unsafe pthread_mutex_lock(mutex)
+        defer { unsafe pthread_mutex_unlock(mutex) }
+        let waiting: ArraySlice<Element> = items[head...]
+        (items, head) = (waiting.filter { !matches($0) }, 0)
+        return waiting.filter(matches)
+    }
+
     /// Whoever is woken needs the mutex: it is given back before.
     private func unlockAndWake(unless canWait: Bool = false) {
         assertOwner(isLocked)

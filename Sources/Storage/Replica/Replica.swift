@@ -87,8 +87,10 @@ public final class Replica: Sendable {
             directory.noteFailure(failure)
             onFailure(failure)
         }
-        let thread = OSThread.start("replica") {
+        let thread = OSThread.start("replica") { [settings = configuration.settings] in
+            let watchdog = CoreWatchdog(settings, shared)
             runner.run()
+            watchdog.stop()
             try? group.syncShutdownGracefully()
         }
 
@@ -110,7 +112,8 @@ public final class Replica: Sendable {
     public var status: ReplicaStatus { shared.status.withLock { $0 } }
     /// As `status` has it, for each answer to a client.
     public var term: UInt64 { shared.newestTerm }
-    /// Whether the replica has no quorum or has stepped aside, and has not caught up since.
+    /// Whether the replica has no quorum, has stalled or has stepped aside, and
+    /// has not caught up since.
     public var isOutOfService: Bool { shared.isOutOfService }
     public var clusterID: UInt64 { configuration.clusterID }
     public var electionMilliseconds: UInt64 { configuration.settings.electionMilliseconds }
@@ -134,7 +137,7 @@ public final class Replica: Sendable {
         let write = PendingWrite(
             payload: payload, deadline: deadline(), metrics: configuration.settings.metrics,
             done: done)
-        if !shared.inbox.send(.write(write)) { write.done(.failure(.tooManyRequests)) }
+        shared.submit(.write(write))
     }
 
     /// Calls `done` on a reading thread once this replica has applied everything that was
@@ -145,7 +148,7 @@ public final class Replica: Sendable {
         on queue: (any WorkQueue)? = nil, _ done: @escaping Completion<Keyspace>
     ) {
         let read = PendingRead(deadline: deadline(), queue: queue, done: done)
-        if !shared.inbox.send(.read(read), mayGather: true) { done(.failure(.tooManyRequests)) }
+        shared.submit(.read(read), mayGather: true)
     }
 
     /// As `readBarrier`, for reading keys. A cluster's only member needs no barrier for that, and
@@ -238,7 +241,7 @@ public final class Replica: Sendable {
     ) {
         let asked = PendingQuestion(
             question: question, deadline: deadline(milliseconds: milliseconds), done: done)
-        if !shared.inbox.send(.question(asked)) { done(.failure(.tooManyRequests)) }
+        shared.submit(.question(asked))
     }
 
     private func deadline(milliseconds: UInt64? = nil) -> MonotonicTime {

@@ -40,6 +40,8 @@ public final class ReplicaReporter: Sendable {
         }
         if let progress { return progress }
         if shared.isStopping { return "stopping" }
+        if status.isDiskStalled { return "stalled: its disk completes no writes" }
+        if shared.isCoreStalled { return "stalled: it does no work, and its disk may hang" }
         if status.isWaitingForReplacement {
             return "no data: it waits for `martlet store member replace`, or to be added"
         }

@@ -16,6 +16,9 @@ final class ReplicaShared: Sendable {
     private let isSmall = Atomic(true)
     private let alone = Atomic(false)
     private let outOfService = Atomic(false)
+    private let published: Atomic<UInt64> = Atomic(0)
+    private let coreStalled: Atomic<Bool> = Atomic(false)
+    private let refusing: Atomic<Bool> = Atomic(false)
     private let hashes = Atomic(0)
     /// When the size of the keyspace file was looked at, by the thread that runs the core.
     private let fileNoted = Atomic<UInt64>(0)
@@ -34,11 +37,38 @@ final class ReplicaShared: Sendable {
 
     /// See `ReplicaEnvironment.publish(isOutOfService:)`.
     var isOutOfService: Bool {
-        get { outOfService.load(ordering: .acquiring) }
+        get { refusesRequests || outOfService.load(ordering: .acquiring) }
         set { outOfService.store(newValue, ordering: .releasing) }
     }
 
+    /// The core's progress counter: it publishes its status at the end of each round.
+    var rounds: UInt64 { published.load(ordering: .relaxed) }
+
+    /// The verdict of `CoreWatchdog`.
+    var isCoreStalled: Bool {
+        get { coreStalled.load(ordering: .acquiring) }
+        set { coreStalled.store(newValue, ordering: .releasing) }
+    }
+
+    /// Whether requests are turned away without the core, because it is stalled.
+    var refusesRequests: Bool {
+        get { refusing.load(ordering: .acquiring) }
+        set { refusing.store(newValue, ordering: .releasing) }
+    }
+
+    /// Hands a client's request to the core, or answers it with the reason why not.
+    func submit(_ request: ReplicaInput, mayGather: Bool = false) {
+        guard !refusesRequests else { return request.refuse(.outOfService) }
+        if !inbox.send(request, mayGather: mayGather) { request.refuse(.tooManyRequests) }
+    }
+
+    /// Answers the requests that the core has not taken yet. None of them can take effect.
+    func refuseWaiting(_ error: StoreError) {
+        for request in inbox.take(where: \.isRequest) { request.refuse(error) }
+    }
+
     func publish(_ new: ReplicaStatus) {
+        published.wrappingAdd(1, ordering: .relaxed)
         term.store(new.term, ordering: .relaxed)
         status.withLock { $0 = new }
     }
@@ -76,14 +106,7 @@ final class ReplicaShared: Sendable {
     /// Nobody reads the inbox any more: answers whoever still waits in it.
     func close(_ error: StoreError) {
         stopping.withLock { $0 = true }
-        for input in inbox.close() {
-            switch input {
-            case .write(let write): write.done(.failure(error))
-            case .read(let read): read.done(.failure(error))
-            case .question(let question): question.done(.failure(error))
-            default: break
-            }
-        }
+        for input in inbox.close() { input.refuse(error) }
     }
 
     /// Whether reads of one key need no thread of their own.
@@ -100,4 +123,22 @@ final class ReplicaShared: Sendable {
     }
 
     var isStopping: Bool { stopping.withLock { $0 } }
+}
+
+extension ReplicaInput {
+    fileprivate var isRequest: Bool {
+        switch self {
+        case .write, .read, .question: true
+        default: false
+        }
+    }
+
+    fileprivate func refuse(_ error: StoreError) {
+        switch self {
+        case .write(let write): write.done(.failure(error))
+        case .read(let read): read.done(.failure(error))
+        case .question(let question): question.done(.failure(error))
+        default: break
+        }
+    }
 }

@@ -91,6 +91,7 @@ extension ReplicaCore {
     /// A member that hangs stays connected. Only a leader can tell it from one that works.
     func isResponsive(_ member: UInt64) -> Bool {
         environment.isUp(member) && raft?.isSilent(member) != true
+            && !stalls.isStalled(follower: member)
     }
 
     private func checkNew(_ member: ReplicaMember) throws(StoreError) {
@@ -110,10 +111,11 @@ extension ReplicaCore {
     /// is open, and throws if the members would be left without a quorum or without a server.
     private func propose(_ change: MembershipChange) throws(StoreError) {
         guard let raft, raft.canChangeMembers else { return }
-        guard raft.keepsQuorum(after: change, isUp: { environment.isUp($0) }) else {
+        guard raft.keepsQuorum(after: change, isUp: isResponsive) else {
             throw .notEnoughStarted
         }
-        let staying: [UInt64] = raft.membership.applying(change).voters
+        let next: Membership = raft.membership.applying(change)
+        let staying: [UInt64] = next.voters
         let hasServer: Bool = staying.contains {
             ($0 == memberID ? settings.leaderPriority : priority(of: $0)) >= 0
         }
@@ -122,7 +124,19 @@ extension ReplicaCore {
             throw StoreError(
                 .failedPrecondition, "only witnesses would be left, and they serve no clients")
         }
-        _ = self.raft?.proposeMembership(change)
+        guard next.voters == raft.membership.voters || hasSynced(quorumOf: next) else { return }
+        if case .accepted? = self.raft?.proposeMembership(change) { changes.task?.syncProbe = nil }
+    }
+
+    /// Whether a quorum has synced an entry that was appended for this step. A disk that has only
+    /// just begun to hang, or hangs in an idle cluster, is not known to be stalled yet.
+    private func hasSynced(quorumOf next: Membership) -> Bool {
+        if RaftMutant.isOn(.changeUnguarded) { return true }
+        guard let index: UInt64 = changes.task?.syncProbe else {
+            changes.task?.syncProbe = raft?.appendSyncProbe()
+            return false
+        }
+        return next.isQuorum { raft?.durableIndex(of: $0) ?? 0 >= index }
     }
 
     /// An id that no member ever had.

@@ -20,6 +20,7 @@ extension ReplicaCore {
             entry.isWitness = priority < 0
             if let follower = followers.first(where: { $0.id == member.id }) {
                 entry.isHeard = follower.isAround && environment.isUp(member.id)
+                entry.isStalled = stalls.isStalled(follower: member.id)
                 entry.matchIndex = follower.match
             }
             return entry

@@ -2,13 +2,13 @@ import Basics
 import Keyspace
 import Raft
 
-/// A replica without a quorum, or one that has stepped aside, is out of service: its copy may be
-/// arbitrarily old, so it ends its watches and shows nothing of it. It returns once it has applied
-/// what a quorum confirms as current. See docs/internals/store/availability.md.
+/// A replica without a quorum, or one that has stalled or stepped aside, is out of service: its
+/// copy may be arbitrarily old, so it ends its watches and shows nothing of it. It returns once it
+/// has applied what a quorum confirms as current. See docs/internals/store/availability.md.
 extension ReplicaCore {
     /// Whether requests are refused at once, instead of waiting for a leader.
     var isCutOff: Bool {
-        space.isAside || service.isConflictNoted
+        space.isAside || service.isConflictNoted || isOutForStall
             || service.silentTicks >= silentTicksMax && !service.hasHeard
     }
 
@@ -49,14 +49,14 @@ extension ReplicaCore {
     }
 
     /// Fails what has not left this replica. A write that has may still take effect, and waits.
-    func leaveService() {
+    func leaveService(isStalled: Bool = false) {
         guard !Mutant.isOn(space.isAside ? .asideServesOn : .cutOffServesOn) else { return }
         service.resumeIndex = nil
         if !service.isOut || service.isStarting {
             (service.isOut, service.isStarting) = (true, false)
             environment.publish(isOutOfService: true)
             keyspace.suspendWatches()
-            if isStateKnown, !space.isAside, !hasConflict {
+            if isStateKnown, !space.isAside, !hasConflict, !isStalled {
                 settings.notice(
                     "out of service: no quorum for \(settings.silenceMillisecondsMax) ms")
             }
@@ -68,7 +68,7 @@ extension ReplicaCore {
 
     /// A read index was confirmed, or a write of this replica's was committed at this index.
     func noteCurrent(_ index: UInt64) {
-        guard service.isOut, !space.isAside, !hasConflict else { return }
+        guard service.isOut, !space.isAside, !hasConflict, !isOutForStall else { return }
         service.silentTicks = 0
         service.resumeIndex = min(service.resumeIndex ?? index, index)
     }

@@ -9,7 +9,7 @@ extension ReplicaCore {
         _ done: @escaping @Sendable (Result<Int64, StoreError>) -> Void
     ) {
         if id == memberID { return done(.success(Int64(bitPattern: id))) }
-        guard let heir = id == 0 ? successor : id,
+        guard let heir = id == 0 ? successor : id, !stalls.isStalled(follower: heir),
             raft?.transferLeadership(to: heir) ?? false
         else { return done(.failure(.badTransferee)) }
         handover.transfers.append(PendingTransfer(deadline: deadline, done: done))

@@ -2,6 +2,7 @@ public import Basics
 import Disks
 import Keyspace
 public import Raft
+import Watchdog
 import WriteAheadLog
 
 /// Owns Raft and the keyspace's writer, and does what Raft says: a replica without its threads,
@@ -40,6 +41,7 @@ public final class ReplicaCore {
     var space = SpaceWatch()
     var freePages: FreePageWatch = FreePageWatch()
     var service: ServiceWatch = ServiceWatch()
+    var stalls: StallWatches
     var hashes = HashChecks()
     /// Set while the state here is not the cluster's.
     var divergence: Divergence?
@@ -67,6 +69,7 @@ public final class ReplicaCore {
         self.environment = environment
         self.now = now
         asked = AskedRequests(start: now)
+        stalls = StallWatches(settings)
         reads = WaitingReads(start: now)
         memory = MemoryWindow(
             bytesMax: settings.entryBytesInMemoryMax, entriesMax: settings.entriesInMemoryMax)
@@ -271,7 +274,11 @@ public final class ReplicaCore {
         case .defragmented: freePages.isRunning = false
         case .persisted(let mark, let logBytes):
             if let mark { raft?.persisted(mark) }
+            stalls.syncs += 1
             logGrew(logBytes)
+        case .stallEnded(let wasOutOfService, let done):
+            if wasOutOfService { leaveService(isStalled: true) }
+            done()
         case .damaged(let error): throw ReplicaFailure(error)
         case .report(let done): done(memberReport())
         case .failed(let failure): throw failure
@@ -301,6 +308,7 @@ public final class ReplicaCore {
         submitWrites()
         advanceRecovery()
         watchSpace()
+        watchStalls()
         watchService()
         watchFreePages()
         watchVersion()
@@ -397,6 +405,7 @@ public final class ReplicaCore {
         status.isDivergent = divergence != nil
         status.hasConflict = service.isConflictNoted
         status.isAside = space.isAside
+        status.isDiskStalled = stalls.own.isStalled
         status.clusterVersion = version.stored
         environment.publish(status)
     }

@@ -58,6 +58,10 @@ public struct ReplicaSettings: Sendable {
     public var silenceMillisecondsMax: UInt64 {
         max(outOfServiceMilliseconds, 5 * electionMilliseconds)
     }
+    /// A log is stalled when it has completed no write for so long, or for ten election timeouts if
+    /// that is longer.
+    public var stallMilliseconds: UInt64 = 10_000
+    public var stallMillisecondsMax: UInt64 { max(stallMilliseconds, 10 * electionMilliseconds) }
     /// Appends in flight to one follower, and bytes of entries in one of them.
     public var inflightMessagesMax = 64
     public var messageBytesMax = 1 << 20

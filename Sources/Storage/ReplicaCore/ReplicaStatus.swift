@@ -28,6 +28,8 @@ public struct ReplicaStatus: Sendable, Hashable {
     public var hasConflict: Bool = false
     /// The replica takes no part in Raft until it has space.
     public var isAside: Bool = false
+    /// Its log has completed no write for `ReplicaSettings.stallMillisecondsMax`.
+    public var isDiskStalled: Bool = false
 
     public init() {}
 }

@@ -111,6 +111,8 @@ final class SimulatedProcess {
     let environment: SimulatedEnvironment
     var inbox: [ReplicaInput] = []
     var turn: CoreTurn = .thread
+    /// No sync of its log returns.
+    var hasHungDisk: Bool = false
 
     // As of the last look
     var monotony = Monotony()

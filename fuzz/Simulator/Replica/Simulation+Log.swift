@@ -28,6 +28,9 @@ extension Simulation {
         guard let environment = replica.process?.environment, let batch = environment.batch else {
             return
         }
+        guard replica.process?.hasHungDisk == false else {
+            return queue.add(.logDone(replica.number, epoch: replica.epoch), at: now + 200_000)
+        }
         environment.batch = nil
         do throws(LogError) {
             try environment.log.sync()

@@ -10,6 +10,7 @@ public enum Catalog {
         ("rush", "more clients come, and hardly pause"),
         ("drift", "clocks run up to 30% fast or slow"),
         ("slowness", "all disks are slow; in the end links too, and the leader dies"),
+        ("hungDisk", "in the end followers' disks hang, and the operator acts meanwhile"),
     ]
 
     /// What seeds draw besides faults.

@@ -67,7 +67,8 @@ public struct Steering: Sendable {
     /// The numbers of founders with which all these faults can happen.
     var replicaRange: ClosedRange<Int> {
         let needsPeer: Bool = ["loss", "duplicates", "late"].contains(where: only.contains)
-        let least: Int = faults.reduce(needsPeer ? 2 : 1) { max($0, $1.replicasMin) }
+        let forConditions: Int = only.contains("hungDisk") ? 3 : needsPeer ? 2 : 1
+        let least: Int = faults.reduce(forConditions) { max($0, $1.replicasMin) }
         return least...Self.replicasMax - newcomers
     }
 

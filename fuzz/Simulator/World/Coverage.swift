@@ -49,6 +49,8 @@ public struct Coverage: Sendable, Hashable {
         case memberChange
         /// A replica raised an alarm over writes that the operator had made the others lose.
         case conflictAlarm
+        /// A quorum served after the operator had acted while a follower's disk hung.
+        case servedWithHungDisk
     }
 
     /// Row by fault in the order of `FaultKind.allCases`; then a number for each finding, and for

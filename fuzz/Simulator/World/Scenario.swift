@@ -50,6 +50,8 @@ public struct Scenario: Sendable {
     var isPatient: Bool = false
     /// Slow disks and links outlast the other faults.
     var staysSlow: Bool = false
+    /// Once all else has healed, followers' disks hang while the operator changes the members.
+    public private(set) var hangsDisks: Bool = false
     /// At the very end, the operator restores a member under its old id.
     var restoresOldID: Bool = true
 
@@ -114,6 +116,7 @@ public struct Scenario: Sendable {
         if random.chance(1, in: 8) { staySlow() }
         isOfMembers = random.chance(1, in: 4)
         isOfDamage = !isOfMembers && random.chance(1, in: 4)
+        hangsDisks = random.chance(1, in: 8)
         if isOfDamage { faults += [FaultKind.bitRot, .powerCut].filter { !faults.contains($0) } }
         guard isOfMembers else { return }
         faults += [FaultKind.churn, .rashChange].filter { !faults.contains($0) }
@@ -217,6 +220,8 @@ public struct Scenario: Sendable {
         settings.hashCheckMilliseconds = hashCheckMilliseconds
         // Five election timeouts, which many partitions outlast.
         settings.outOfServiceMilliseconds = 0
+        // In the same proportion to the election timeout as the defaults.
+        settings.stallMilliseconds = 10_000 * min(electionMilliseconds, 300) / 300
         settings.followsStoredAddresses = faults.contains(.move)
         settings.defragmentBytesMin = faults.contains(.defragment) ? 1 : 0
         settings.defragmentCheckMilliseconds = 200
@@ -254,6 +259,7 @@ public struct Scenario: Sendable {
             diskSlowness = UInt64(5 + random.below(20))
             staySlow()
         }
+        if names.contains("hungDisk") { hangsDisks = true }
         if names.contains("rush") {
             rushingClients = 3 + random.below(5)
             thinkMax = UInt64(500 + random.below(5_000))
@@ -271,6 +277,7 @@ public struct Scenario: Sendable {
         if names.contains("rush") { rushingClients = 0 }
         if names.contains("drift") { driftPerMille = 0 }
         if names.contains("slowness") { (diskSlowness, staysSlow) = (1, false) }
+        if names.contains("hungDisk") { hangsDisks = false }
         if names.contains("lostDirectory") { restoresOldID = false }
         if names.contains("watchers") { watchers = 0 }
         if names.contains("limits") {

@@ -50,6 +50,7 @@ extension Simulation {
         if scenario.hasDefaultTimeouts {
             if scenario.isPatient { try rest(notBefore: quiet) } else { try awaitPreferredLeader() }
         }
+        try outlastHungDisks()
         areClientsStopped = true
         try go("the replicas agree") { self.agree }
         try go("all are in service") {

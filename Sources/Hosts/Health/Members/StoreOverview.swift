@@ -101,6 +101,9 @@ package struct StoreOverview {
 
     func state(of member: ReplicaMember) -> (verdict: Verdict, text: String) {
         let isHeard: Bool? = leadersEntry(member.id)?.isHeard
+        if leadersEntry(member.id)?.isStalled == true, report(of: member.id)?.problem ?? "" == "" {
+            return (.failed, "stalled: it answers the leader, but stores no entries")
+        }
         if let report = report(of: member.id) {
             if !report.problem.isEmpty { return (.failed, report.problem) }
             if report.leaderID != leaderID { return (.failed, "follows no current leader") }

@@ -12,6 +12,8 @@ public struct MemberReport: Sendable, Hashable {
         /// In a leader's report: whether it has heard from the member within an election timeout
         /// or two.
         public var isHeard: Bool = false
+        /// In a leader's report: the member answers, but its durable index has stopped moving.
+        public var isStalled: Bool = false
         /// In a leader's report: the last entry that the member has acknowledged; 0 if unknown.
         public var matchIndex: UInt64 = 0
 
@@ -49,7 +51,8 @@ public struct MemberReport: Sendable, Hashable {
         writer.writeVarint(UInt64(entries.count))
         for entry in entries {
             entry.member.encode(to: &writer)
-            writer.writeVarint(UInt64(entry.isWitness ? 1 : 0) | UInt64(entry.isHeard ? 2 : 0))
+            let flags: UInt64 = (entry.isWitness ? 1 : 0) | (entry.isHeard ? 2 : 0)
+            writer.writeVarint(flags | (entry.isStalled ? 4 : 0))
             writer.writeVarint(entry.matchIndex)
         }
         return writer.bytes
@@ -71,6 +74,7 @@ public struct MemberReport: Sendable, Hashable {
             var entry = Entry(try ReplicaMember(from: &reader))
             let flags: UInt64 = try reader.readVarint("member flags")
             (entry.isWitness, entry.isHeard) = (flags & 1 != 0, flags & 2 != 0)
+            entry.isStalled = flags & 4 != 0
             entry.matchIndex = try reader.readVarint("match index")
             entries.append(entry)
         }

@@ -32,6 +32,8 @@ struct MemberTask {
     var goal: Goal?
     /// When the guard first refused a step.
     var refusedAtTick: UInt64?
+    /// The entry that a quorum of the new voters must have synced before the next step.
+    var syncProbe: UInt64?
     let deadline: MonotonicTime
     let done: @Sendable (Result<Int64, StoreError>) -> Void
 

@@ -29,6 +29,9 @@ public enum ReplicaInput: Sendable {
     case installMarked(UInt64)
     /// `ReplicaEnvironment.defragment` has ended, well or not.
     case defragmented
+    /// The shell found this core stalled, and may have turned clients away in its place. The core
+    /// takes that over, and then calls `done`.
+    case stallEnded(wasOutOfService: Bool, done: @Sendable () -> Void)
     /// The log's queue finished a batch; the mark of the newest write in it, if any.
     case persisted(WriteMark?, logBytes: UInt64)
     /// A read met damage in the keyspace file.
