@@ -134,6 +134,8 @@ let modules: [Target] = [
     module("Support/Documents", "Basics CYAML"),
     // Tells a stalled part from a slow one, as a pure rule.
     module("Support/Watchdog", ""),
+    // Progress counters, and the watchdog of a child process.
+    module("Support/Stalls", "Host Watchdog"),
     // The budget of each file system.
     module("Support/Disks", "Host"),
     // Offsets from UTC, read from tzdata.
@@ -256,7 +258,8 @@ let modules: [Target] = [
     // Runs reconcilers on a `ClusterView`.
     module(
         "Kubernetes/PluginKit/Reconciling",
-        "CCrashGuard ClusterView CustomResources DynamicAdmission DequeModule HeapModule Logging"),
+        "CCrashGuard ClusterView CustomResources DynamicAdmission Stalls DequeModule HeapModule "
+            + "Logging"),
     // Divides the network process's memory among namespaces.
     module("Kubernetes/PluginKit/NetworkBudget", "Reconciling"),
     // The Kubernetes HTTP API.
@@ -269,7 +272,7 @@ let modules: [Target] = [
     // Pod placement.
     module("Plugins/Scheduler", "Reconciling Logging NIOCore NIOPosix"),
     // Keeps the kernel's network state as it is wanted.
-    module("Plugins/KernelState", "HostState ObjectCache PluginParameters"),
+    module("Plugins/KernelState", "HostState ObjectCache PluginParameters Stalls"),
     // A host's packet rules.
     module(
         "Plugins/ServiceProxy",
@@ -334,7 +337,7 @@ let modules: [Target] = [
     // Decides the next work on backups, as a pure function.
     module("Backups/BackupPlanner", "Catalogue"),
     // Keeps child processes running.
-    module("Hosts/Supervisor", "Documents Host Logging"),
+    module("Hosts/Supervisor", "Documents Stalls Logging"),
     // What flags ask for, as a data directory remembers it; imports no plugin.
     module(
         "Hosts/HostFiles",
@@ -479,7 +482,7 @@ let unitTests: [Target] = [
     tests("StoreJudgement", "StoreJudgement"),
     tests("Streams", "PKI Streams NIOCore NIOPosix"),
     tests("TimeZones", "TimeZones"),
-    tests("Watchdog", "Basics Watchdog"),
+    tests("Watchdog", "Stalls"),
     tests("WebTokens", "WebTokens"),
     tests("WriteAheadLog", "WriteAheadLog"),
 ]

@@ -81,7 +81,8 @@ import Testing
     @Test func `A follower whose disk hangs leaves the service`() throws {
         let fixture = try CoreFixture()
         let entry = Entry(term: 1, index: 1, payload: put.encode())
-        let append = fixture.message(.append(prevIndex: 0, prevTerm: 0, entries: [entry], commit: 0))
+        let append = fixture.message(
+            .append(prevIndex: 0, prevTerm: 0, entries: [entry], commit: 0))
         try hang(fixture, ticks: 190, [append])
         #expect(!fixture.environment.isOutOfService)
         try hang(fixture, ticks: 20, [append])

@@ -20,7 +20,7 @@ AREAS: dict[str, Area] = {
         "test_etcdctl",
         "Storage/ Libraries/MartletStore/ Programs/Inspection/ Hosts/Housekeeping/ "
         "Programs/CLI/Store/ Support/Basics/ Support/Disks/ Support/CLMDB/ Support/CMartlet/ "
-        "Support/CZlib/ Support/CZstd/ Support/CJemalloc/"),
+        "Support/CZlib/ Support/CZstd/ Support/CJemalloc/ Support/Watchdog/"),
     "etcd": Area(
         "test_etcd_tls",
         "Etcd/ Programs/EtcdMember/ Storage/RemoteStore/ Support/HTTP/ Support/CNGHTTP2/ "
@@ -65,7 +65,7 @@ AREAS: dict[str, Area] = {
     "hosts": Area(
         "test_join",
         "Hosts/Joining/ Programs/Server/ Hosts/Supervisor/ Hosts/SettingsSync/ "
-        "Hosts/Launcher/ Hosts/HostPlan/ "
+        "Hosts/Launcher/ Hosts/HostPlan/ Support/Stalls/ "
         "Hosts/Health/ Hosts/Maintenance/ Kubernetes/ClusterSettings/ Support/Host/"),
     "commands": Area(
         "test_named_clusters",

@@ -15,6 +15,7 @@ import NIOPosix
 import Objects
 import RemoteStore
 import SettingsSync
+import Stalls
 import Store
 import Supervisor
 import Views
@@ -79,6 +80,8 @@ package struct ClusterHealth: Sendable {
         checks += await Self.networkCheck(directory, after: checks)
         checks.append(await check("certificates") { try certificates() })
         if let files = Check("files", unreadableFiles(), else: nil) { checks.append(files) }
+        // The other checks may have waited for a process whose stall was not yet known.
+        if checks[0].isHealthy { checks[0] = await check("processes") { try processes(running) } }
         if let notice: String = BuildProfile.notice {
             checks.append(Check(name: "build", isHealthy: true, detail: notice))
         }
@@ -127,13 +130,25 @@ package struct ClusterHealth: Sendable {
         let wanted: [HostProcess] =
             host.map(HostProcess.joined) ?? HostProcess.local(layout, isSimulated: isSimulated)
         let names: [String] = wanted.map(\.name)
+        var supervisor: Int32 = running.pid
         let missing: [String] = try names.filter { name in
             let pid: String = try (Files.readTextIfPresent(directory.pidPath(name)) ?? "").filter(
                 \.isNumber)
+            // The lock of a rootless cluster is held by a process outside its namespaces.
+            if let parent: Int32 = Self.parent(of: pid) { supervisor = parent }
             return pid.isEmpty || !Files.exists("/proc/\(pid)")
         }
-        try require(none: missing.map { "\($0) is not running" })
+        let stalls: [String]? = StallSheet.path(in: supervisor).flatMap {
+            StallSheet.read($0, now: .now())
+        }
+        try require(none: missing.map { "\($0) is not running" } + (stalls ?? []))
         return "\(names.joined(separator: ", ")) under process \(running.pid)"
+    }
+
+    private static func parent(of pid: String) -> Int32? {
+        let lines: [Substring] =
+            Files.kernelText("/proc/\(pid)/status")?.split(separator: "\n") ?? []
+        return lines.first { $0.hasPrefix("PPid:\t") }.flatMap { Int32($0.dropFirst(6)) }
     }
 
     /// Asks each member from here, and adds what the members say of each other.

@@ -1,6 +1,7 @@
 import Basics
 import Glibc
 import Host
+import Stalls
 
 /// One supervised process, and the socket that ties it to its supervisor.
 ///
@@ -46,8 +47,10 @@ package struct ChildProcess {
     var isOutdated: Bool = false
     /// Set once it was asked to end for that reason: when it is killed instead.
     var killTime: MonotonicTime?
-    /// The part of a line that has come so far.
-    private var unread = Bytes()
+    var watchdog: ChildWatchdog
+    /// The running child's verdicts on what it watches itself.
+    var reportedStalls: [String] = []
+    private var reader: LinkReader = LinkReader()
 
     package init(
         name: String, role: Role, arguments: [String], variables: [String], logPath: String,
@@ -59,6 +62,7 @@ package struct ChildProcess {
         self.variables = variables
         self.logPath = logPath
         self.pidPath = pidPath
+        watchdog = ChildWatchdog(name, sparesStopped: role != .agent && role != .network)
     }
 
     var pid: pid_t? {
@@ -98,7 +102,7 @@ package struct ChildProcess {
             throw error
         }
         link = ends[0]
-        unread = []
+        reader = LinkReader()
         lastWords = nil
         standing = nil
         state = .starting(pid: child)
@@ -107,19 +111,10 @@ package struct ChildProcess {
 
     /// Reads what the child has said, without waiting.
     mutating func readLink() -> [SupervisorLink.Report] {
-        var buffer = Bytes(repeating: 0, count: 4_096)
-        let count = unsafe buffer.withUnsafeMutableBytes { raw in
-            unsafe recv(link, raw.baseAddress, raw.count, Int32(truncatingIfNeeded: MSG_DONTWAIT))
-        }
-        guard count > 0 else {
-            if count == 0 { closeLink() }
+        guard let reports: [SupervisorLink.Report] = reader.read(link) else {
+            closeLink()
             return []
         }
-        unread += buffer[..<count]
-        guard let end = unread.lastIndex(of: UInt8(ascii: "\n")) else { return [] }
-        let lines = String(decoding: unread[..<end], as: UTF8.self).split(separator: "\n")
-        unread.removeSubrange(...end)
-        let reports = lines.compactMap(SupervisorLink.Report.init(line:))
         for report in reports { note(report) }
         return reports
     }
@@ -130,6 +125,9 @@ package struct ChildProcess {
             (standing, deathsSinceReady) = (report, 0)
             if case .starting(let pid) = state { state = .ready(pid: pid) }
         case .waiting, .noSandbox: standing = report
+        case .progress(let progress):
+            watchdog.hear(progress)
+            reportedStalls = progress.stalls
         case .notice, .failed: break
         }
     }

@@ -9,7 +9,7 @@ package enum ProcessLog {
     package static let settings: Locked<(least: Logger.Level, isJSON: Bool)> = Locked(
         (.info, false))
 
-    @Sendable fileprivate static func write(_ level: Logger.Level, _ text: String) {
+    static func write(_ level: Logger.Level, _ text: String, to descriptor: Int32) {
         let (least, isJSON) = settings.withLock { $0 }
         guard level >= least else { return }
         let time: String = WallTime.now().rfc3339Micro
@@ -19,13 +19,13 @@ package enum ProcessLog {
         let label: String = level == .info ? "" : "\(level.rawValue): "
         let bytes: Bytes =
             isJSON ? record.bytes() + [0x0a] : Bytes("\(time) \(label)\(text)\n".utf8)
-        _ = unsafe Glibc.write(STDERR_FILENO, bytes, bytes.count)
+        _ = unsafe Glibc.write(descriptor, bytes, bytes.count)
     }
 }
 
 extension Logger {
     /// The log of this process.
     package static let process: Logger = Logger(label: "martlet") { _ in
-        LineHandler(ProcessLog.write)
+        LineHandler { ProcessLog.write($0, $1, to: STDERR_FILENO) }
     }
 }

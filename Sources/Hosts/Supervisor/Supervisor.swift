@@ -2,8 +2,9 @@ import Basics
 import CMartlet
 import Glibc
 package import Host
+import Stalls
 
-/// Runs the cluster's processes: starts them, starts again what dies, stops all in order.
+/// Runs the cluster's processes: starts them, starts again what dies or stalls, stops all in order.
 ///
 /// One thread, one `poll`: signals arrive as a descriptor, children speak on their sockets.
 package struct Supervisor {
@@ -36,6 +37,7 @@ package struct Supervisor {
     let dataDirectory: String
     private var children: [ChildProcess]
     private let signals: Int32
+    private let sheet: StallSheet = StallSheet()
     /// Called once, when every server is ready for the first time.
     private let whenServing: () throws(CommandError) -> Void
     private var hasServed = false
@@ -74,6 +76,7 @@ package struct Supervisor {
 
     /// Returns after a signal, when every child has ended.
     package mutating func run() throws(CommandError) {
+        sheet.write([], now: nil)
         do {
             for index in children.indices { try children[index].start(program: program) }
             while try !step() {}
@@ -95,6 +98,7 @@ package struct Supervisor {
         for index in children.indices where children[index].link >= 0 { hear(index) }
         for (index, exit) in reap() { try childDied(index, exit) }
         let now = MonotonicTime.now()
+        watchChildren(now: now)
         if let parting {
             let hasAgent: Bool = children.contains { $0.role == .agent && $0.pid != nil }
             guard hasAgent, !shouldStop, now < parting.until else { throw parting.error }
@@ -109,6 +113,19 @@ package struct Supervisor {
         }
         if shouldStop, received.allSatisfy({ $0 == Self.drainSignal }) { drain() }
         return shouldStop
+    }
+
+    private mutating func watchChildren(now: MonotonicTime) {
+        var actions: [(index: Int, ChildWatchdog.Action)] = []
+        for index in children.indices where children[index].killTime == nil {
+            guard let pid = children[index].pid,
+                let action = children[index].watchdog.look(at: pid, now: now)
+            else { continue }
+            actions.append((index, action))
+        }
+        // The sheet comes first, because the logs may be on a disk that hangs.
+        sheet.write(children.flatMap(\.stalls), now: hasBeenReady ? now : nil)
+        for (index, action) in actions { children[index].perform(action) }
     }
 
     private mutating func retireOutdated(now: MonotonicTime) {
@@ -186,7 +203,7 @@ package struct Supervisor {
                     "\(name) has lost its directory and does not vote; rebuild it: \(command)",
                     of: index)
             case .waiting(let reason): sayOnce("\(name) waits \(reason)", of: index)
-            case .noSandbox: break
+            case .noSandbox, .progress: break
             case .notice(let text) where hasBeenReady: sayOnce(text, of: index)
             case .notice(let text): if !notices.contains(text) { notices.append(text) }
             case .failed(let reason):
@@ -206,13 +223,16 @@ package struct Supervisor {
         if children[index].link >= 0 { hear(index) }
         children[index].closeLink()
         children[index].isOutdated = false
+        let wasStalled: Bool = children[index].watchdog.isReplacing
+        children[index].watchdog.childEnded()
+        children[index].reportedStalls = []
         if children[index].killTime.take() != nil {
             children[index].state = .waiting(until: .now())
             return
         }
         let how =
             exit.code.map { "ended with exit code \($0)" } ?? "was killed by signal \(exit.signal)"
-        var what = "\(children[index].name) \(how)"
+        var what = "\(children[index].name) \(wasStalled ? "was stalled, and was killed" : how)"
         if let reason = children[index].lastWords { what += ": \(reason)" }
         children[index].noteDeath(what)
         let log = children[index].logPath
@@ -298,6 +318,7 @@ package struct Supervisor {
 
     /// Returns when the agents have ended with their pods, or at any other signal to stop.
     private mutating func drain() {
+        sheet.write([], now: nil)
         reportObstacles([.stopping])
         let end = MonotonicTime.now().advanced(milliseconds: Self.drainMilliseconds)
         let agents = children.indices.filter { children[$0].role == .agent && children[$0].isReady }
@@ -311,6 +332,7 @@ package struct Supervisor {
     }
 
     private mutating func stopAll() {
+        sheet.write([], now: nil)
         reportObstacles([.stopping])
         let start = MonotonicTime.now()
         for index in children.indices where children[index].role == .agent {
@@ -346,6 +368,9 @@ package struct Supervisor {
             }
             waitForInput(milliseconds: Int32(min(left, 1_000)))
             _ = takeSignals()
+            for index in children.indices where children[index].link >= 0 {
+                _ = children[index].readLink()
+            }
         }
     }
 }

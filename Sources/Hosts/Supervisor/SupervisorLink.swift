@@ -1,6 +1,7 @@
-import Basics
+package import Basics
 import Glibc
 import Host
+package import Stalls
 
 /// The child's end of the socket to the supervisor, descriptor 3 of a supervised process.
 package struct SupervisorLink: Sendable {
@@ -28,6 +29,8 @@ package struct SupervisorLink: Sendable {
         case notice(String)
         /// It ends, and why. The log file says so too, but may lie on the very disk that is full.
         case failed(String)
+        /// Its progress counters. A supervisor of release 0.6 ignores them.
+        case progress(ProgressReport)
 
         init?(line: Substring) {
             switch line {
@@ -40,6 +43,8 @@ package struct SupervisorLink: Sendable {
                 self = .failed(String(line.dropFirst("failed ".count)))
             case _ where line.hasPrefix("notice "):
                 self = .notice(String(line.dropFirst("notice ".count)))
+            case _ where line.hasPrefix("progress "):
+                self = .progress(ProgressReport(line: line.dropFirst("progress ".count)))
             default: return nil
             }
         }
@@ -48,6 +53,7 @@ package struct SupervisorLink: Sendable {
             switch self {
             case .ready: "ready"
             case .empty: "empty"
+            case .progress(let report): "progress " + report.line
             case .noSandbox: "no-sandbox"
             case .waiting(let reason): "waiting " + Self.oneLine(reason)
             case .notice(let text): "notice " + Self.oneLine(text)
@@ -65,6 +71,16 @@ package struct SupervisorLink: Sendable {
         _ = unsafe line.withUnsafeBytes {
             unsafe Glibc.send(
                 Self.descriptor, $0.baseAddress, $0.count, Int32(truncatingIfNeeded: MSG_NOSIGNAL))
+        }
+    }
+
+    /// Reports this process's progress from now on, so that it is replaced if it stalls.
+    package func reportProgress(from time: MonotonicTime = .now()) {
+        Pulse.deadlines.schedule(at: time) {
+            // A supervisor that does not read must block neither this thread nor other reports.
+            var socket = pollfd(fd: Self.descriptor, events: Int16(POLLOUT), revents: 0)
+            if unsafe poll(&socket, 1, 0) == 1 { send(.progress(.current)) }
+            reportProgress(from: Pulse.beat(ofMilliseconds: ChildWatchdog.intervalMilliseconds))
         }
     }
 

@@ -1,6 +1,7 @@
 import Basics
 import Dispatch
 package import ObjectCache
+import Stalls
 
 /// Decides when each piece of the kernel's state is compared with what is wanted, and reports the
 /// outcome. A process has one. See docs/internals/network.md.
@@ -69,6 +70,7 @@ package final class KernelReconciler: Sendable {
         state.withLock { $0.pieces[name] = Piece(topics: topics, wakeup: wakeup) }
         defer { state.withLock { $0.pieces[name] = nil } }
         listenToRouting()
+        let progress = ProgressCounter(name)
         var polled: UInt64?
         var failures: Int = 0
         var reported: (error: KernelError, period: UInt64)?
@@ -79,8 +81,8 @@ package final class KernelReconciler: Sendable {
             polled = period
             var next = MonotonicTime(nanoseconds: (period + 1) * Self.pollMilliseconds * 1_000_000)
             do {
-                try await reconcile(
-                    Pass(isPoll: isPoll, topics: isPoll || failures > 0 ? topics : changed))
+                let pass = Pass(isPoll: isPoll, topics: isPoll || failures > 0 ? topics : changed)
+                try await progress.count { try await reconcile(pass) }
                 if reported.take() != nil { failed(name, nil) }
                 failures = 0
             } catch {

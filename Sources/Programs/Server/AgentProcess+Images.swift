@@ -1,3 +1,4 @@
+import CRI
 import Host
 import HostFiles
 import Logging
@@ -5,6 +6,16 @@ import PodRuntime
 import Supervisor
 
 extension AgentProcess {
+    /// Tells the user when a damaged containerd has begun anew, and gives it the imports again.
+    func followRecoveries(of runtime: any ContainerRuntime) async {
+        guard let cri = runtime as? CRIRuntime else { return }
+        while await Pulse.polls.poll(everyMilliseconds: 2_000, until: { cri.hasRecovered }) {
+            guard let notice: String = await cri.takeRecoveryNotice() else { continue }
+            link?.send(.notice("warning: \(node): \(notice)"))
+            await loadImportedImages(into: runtime)
+        }
+    }
+
     /// Gives a private containerd the imports that it has missed, before any pod asks for them.
     func loadImportedImages(into runtime: any ContainerRuntime) async {
         let library = ImageLibrary(dataDirectory: directory.path)

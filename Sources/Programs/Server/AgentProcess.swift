@@ -96,6 +96,8 @@ package struct AgentProcess {
             tasks.addTask { await copier.recover() }
             tasks.addTask { await stager.run() }
             tasks.addTask { await agent.run() }
+            tasks.addTask { await ProcessProgress.count([group]) }
+            tasks.addTask { await followRecoveries(of: runtime) }
             tasks.addTask { await reportHealth(probes, health, of: agent) }
             tasks.addTask {
                 await shared.follow(store, log: log, setTrash: agent.setVolumeTrash)

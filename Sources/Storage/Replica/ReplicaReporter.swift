@@ -31,6 +31,14 @@ public final class ReplicaReporter: Sendable {
         return "catching up with the leader's log: entry \(status.appliedIndex) of \(target)"
     }
 
+    /// Why the replica is stalled; nil while it makes progress.
+    public var stall: String? {
+        if shared.status.withLock({ $0.isDiskStalled }) {
+            return "stalled: its disk completes no writes"
+        }
+        return shared.isCoreStalled ? "stalled: it does no work, and its disk may hang" : nil
+    }
+
     /// Why the replica does not serve current data; nil if it does. It names no key, user or peer.
     public var problem: String? {
         let status: ReplicaStatus = shared.status.withLock { $0 }
@@ -40,8 +48,7 @@ public final class ReplicaReporter: Sendable {
         }
         if let progress { return progress }
         if shared.isStopping { return "stopping" }
-        if status.isDiskStalled { return "stalled: its disk completes no writes" }
-        if shared.isCoreStalled { return "stalled: it does no work, and its disk may hang" }
+        if let stall { return stall }
         if status.isWaitingForReplacement {
             return "no data: it waits for `martlet store member replace`, or to be added"
         }

@@ -38,7 +38,7 @@ struct BackupWorker {
 
     mutating func due(at destination: any BackupDestination) async throws -> [BackupAction] {
         var situation: BackupSituation
-        (catalogue, situation) = try await onThread {
+        (catalogue, situation) = try await BackupWatchdog.run {
             let catalogue = try destination.catalogue()
             var situation = BackupSituation(now: .now(), uptime: Self.uptime)
             try destination.describe(&situation)
@@ -67,7 +67,7 @@ struct BackupWorker {
         while !Task.isCancelled, let action = try await due(at: destination).first(where: isNew) {
             done.append(action)
             do {
-                try await onThread { try destination.perform(action) }
+                try await BackupWatchdog.run { try destination.perform(action) }
                 planner.note(action, failure: nil, uptime: Self.uptime)
             } catch {
                 let cause = (error as? RepositoryError)?.cause

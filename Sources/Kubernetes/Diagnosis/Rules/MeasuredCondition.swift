@@ -46,6 +46,7 @@ extension Examination {
     /// What the hosts' network processes and probes have found.
     func checkMeasurements() {
         checkNetworkFaults()
+        checkStalls()
         for node in living(.node) {
             for kind in MeasuredCondition.allCases {
                 guard let condition = kind.current(in: CoreV1.Node(node)),

@@ -102,7 +102,7 @@ public final class PluginHost {
         crashGuard = CrashGuard(
             directory: configuration.environment.crashDirectory, name: configuration.plugin,
             log: configuration.log)
-        executor = GuardedExecutor(crashGuard)
+        executor = GuardedExecutor(crashGuard, plugin: configuration.plugin)
         makeReconcilers = reconcilers
         random = SeededRandom(seed: seed)
         view = configuration.emptyView

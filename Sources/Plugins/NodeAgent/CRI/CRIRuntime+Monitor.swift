@@ -23,6 +23,7 @@ extension CRIRuntime {
             group.addTask { await self.countExits(exits) }
             group.addTask { await self.checkHealth() }
             group.addTask { await self.keepReady() }
+            if let daemon { group.addTask { await self.replaceWhenStalled(daemon) } }
             group.addTask { await self.keepConnected() }
             group.addTask { await self.keepKillingAsGroups() }
             group.addTask {

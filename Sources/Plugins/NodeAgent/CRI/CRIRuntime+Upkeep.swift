@@ -54,7 +54,8 @@ extension CRIRuntime {
             let loss: String? = await restore()
             state.update { $0.loss = loss }
             guard loss == nil, daemon != nil else { continue }
-            if state.value.trialProblem != nil {
+            if let problem: String = state.value.trialProblem {
+                await daemon?.recover(from: problem)
                 await trySandbox()
             } else if state.value.hasSandboxFailed, nextTrial <= .now() {
                 state.update { $0.hasSandboxFailed = false }

@@ -144,7 +144,10 @@ public final class CRIRuntime: ContainerRuntime {
         self.state = state
         self.log = log
         host.pool.start()
-        try await prepare(building)
+        do { try await prepare(building) } catch {
+            await daemon?.recover(from: "\(error)")
+            throw error
+        }
     }
 
     /// Drop-in files under which containerd does not serve CRI are refused.

@@ -15,6 +15,11 @@ public final class Containerd: Sendable {
         var pid: Int32?
         var isStopping: Bool = false
         var exits: Int = 0
+        /// How many runs in a row have ended over a damaged database.
+        var damagedRuns: Int = 0
+        var hasNamedDamage: Bool = false
+        /// Why the damaged folder was not set aside.
+        var damage: String?
         var configuration: ContainerdConfiguration
     }
 
@@ -69,6 +74,11 @@ public final class Containerd: Sendable {
     /// Whether it runs with drop-in files under which no sandbox has started yet.
     var isOnTrial: Bool { state.value.configuration.isOnTrial }
 
+    var pid: Int32? { state.value.pid }
+
+    /// What keeps a damaged database in place, and what its owner can do.
+    var damage: String? { state.value.damage }
+
     var driver: CgroupDriver { state.value.configuration.driver }
 
     /// Why the drop-in files are not in use.
@@ -111,12 +121,20 @@ public final class Containerd: Sendable {
     }
 
     /// Returns when containerd has ended. Until `stop`, another follows. Containers run on.
-    func terminate() async {
+    /// With `dumpsStacks`, it is first asked to write its goroutines to its log.
+    func terminate(dumpsStacks: Bool = false) async {
         guard let pid: Int32 = state.value.pid else { return }
-        for signal in [SIGTERM, SIGKILL] {
+        for signal in [dumpsStacks ? SIGQUIT : SIGTERM, SIGKILL] {
             state.update { if $0.pid == pid { kill(pid, signal) } }
             await state.wait(milliseconds: 1_000) { $0.pid != pid }
         }
+    }
+
+    /// Begins anew if this error of a running containerd names a damaged database.
+    func recover(from error: String) async {
+        guard DatabaseDamage.isNamed(in: error), damage == nil else { return }
+        state.update { $0.hasNamedDamage = true }
+        await terminate()
     }
 
     /// Returns when the socket exists. `onExit` describes each unexpected exit.
@@ -132,7 +150,7 @@ public final class Containerd: Sendable {
         thread.submit { _ in self.supervise(adopting: adopted, onExit) }
         while !Files.exists(files.socket) {
             if state.value.exits >= 3 {
-                let line: String = try await onThread { self.lastLogLine }
+                let line: String = try await onThread { self.damage ?? self.lastLogLine }
                 let failure: String = "containerd does not start: \(line)\(advice)"
                 guard isOnTrial else { throw RuntimeError("RuntimeNotReady", failure) }
                 try await concludeTrial(failure: failure)
@@ -204,6 +222,8 @@ public final class Containerd: Sendable {
             onExit("containerd has ended and is restarted; its log: \(files.log)")
         }
         var pause: UInt64 = 100
+        let output = LogFile(files.log)
+        output.open(tailLines: 0)
         while let started = spawn() {
             let began = MonotonicTime.now()
             let outcome =
@@ -211,17 +231,36 @@ public final class Containerd: Sendable {
                 case .success(let pid): wait(for: pid)
                 case .failure(let error): "did not start: \(error)"
                 }
+            let hasRecovered: Bool = recoverIfDamaged(output)
             state.update { state in
                 state.pid = nil
-                state.exits += 1
+                state.exits = hasRecovered ? 0 : state.exits + 1
             }
             if state.value.isStopping { return }
-            onExit("containerd \(outcome) and is restarted; its log: \(files.log)")
+            onExit("containerd \(outcome) and is restarted; \(damage ?? "its log: " + files.log)")
             let now = MonotonicTime.now()
             pause = now.milliseconds(since: began) > 10_000 ? 100 : min(pause * 2, 10_000)
             let end: MonotonicTime = now.advanced(milliseconds: pause)
             while MonotonicTime.now() < end, !state.value.isStopping { usleep(50_000) }
         }
+    }
+
+    /// Call it after each exit. One crash is no proof of damage, so this waits for a second one.
+    private func recoverIfDamaged(_ output: LogFile) -> Bool {
+        var said: Bytes = []
+        while case let piece = output.read(), !piece.isEmpty { said = said.suffix(1 << 20) + piece }
+        let isBlamed: Bool = DatabaseDamage.isCause(ofExit: String(decoding: said, as: UTF8.self))
+        let isDamaged: Bool = state.update { state in
+            (state.damagedRuns, state.damage) = (isBlamed ? state.damagedRuns + 1 : 0, nil)
+            return exchange(&state.hasNamedDamage, with: false) || state.damagedRuns >= 2
+        }
+        guard isDamaged else { return false }
+        do { try files.setDamagedDataAside() } catch {
+            state.update { $0.damage = "\(error)" }
+            return false
+        }
+        state.update { $0.damagedRuns = 0 }
+        return true
     }
 
     /// The process id; nil after `stop`.

@@ -8,6 +8,7 @@ package import ObjectCache
 import Objects
 package import PluginParameters
 package import Reconciling
+import Stalls
 
 /// Keeps the kernel's rules in step with NetworkPolicies, and tells the agents which pods have
 /// their rules. An agent starts no container before that.
@@ -99,7 +100,11 @@ package final class PolicyEnforcer: Sendable {
             }
             // A policy that was stored before a pod must not arrive after it. Without a server,
             // the last known policies are all there is.
-            if agents.hasUnanswered { try? await cache.synchronize([.networkPolicy], .current) }
+            if agents.hasUnanswered {
+                await ProgressCounter.excusing {
+                    try? await cache.synchronize([.networkPolicy], .current)
+                }
+            }
             let changes: [Change] = inputs.take()
             for index in lanes.indices {
                 lanes[index].compiler.apply(changes)

@@ -69,6 +69,7 @@ struct AgentCommand: AsyncParsableCommand, HostCommand {
         async throws
     {
         let link = SupervisorLink()
+        link?.reportProgress()
         try await reportingErrors(to: link) {
             let layout = try directory.readLayout()
             guard layout.nodes.contains(node) else {

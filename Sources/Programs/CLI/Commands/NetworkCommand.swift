@@ -31,6 +31,7 @@ struct NetworkCommand: AsyncParsableCommand, HostCommand {
 
     static func run(in directory: DataDirectory, _ kubernetes: KubernetesOptions) async throws {
         let link: SupervisorLink? = SupervisorLink()
+        link?.reportProgress()
         try await reportingErrors(to: link) {
             let stop = StopLatch()
             let isOrphaned = Locked(false)

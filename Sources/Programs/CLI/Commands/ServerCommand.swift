@@ -120,6 +120,7 @@ struct ServerCommand: AsyncParsableCommand, HostCommand {
         async throws
     {
         let link = SupervisorLink()
+        link?.reportProgress()
         try await reportingErrors(to: link) {
             let stop = StopLatch()
             StopSignals.whenRaised { stop.raise() }

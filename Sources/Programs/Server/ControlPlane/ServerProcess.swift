@@ -81,6 +81,10 @@ package struct ServerProcess {
             HugeCodePages.request(afterSeconds: servesAPI && !layout.nodes.isEmpty ? 3 : 0)
             // The end of this scope cancels it.
             async let _: Void = servesAPI ? FreeMemory.keepReturning() : ()
+            async let _: Void = ProcessProgress.relayStalls(of: running)
+            let loops: [any EventLoopGroup] =
+                servesAPI ? [group, APIServer.eventLoops, APIServer.nodeEventLoops] : [group]
+            async let _: Void = link == nil ? () : ProcessProgress.count(loops)
             async let _: Void = servesAPI ? AbandonedMoves.end(in: store, directory, log: log) : ()
             await runPlugins(plane, store, running, backups, group, until: stop)
         }

@@ -22,6 +22,7 @@ import PluginParameters
 import Reconciling
 import RemoteStore
 import ServiceProxy
+import Stalls
 import Store
 package import Supervisor
 
@@ -101,6 +102,7 @@ package struct NetworkProcess: Sendable {
             await withTaskGroup(of: Void.self) { tasks in
                 tasks.addTask { await network.run(cache, group) }
                 tasks.addTask { await store.run() }
+                tasks.addTask { await ProcessProgress.count([group]) }
                 tasks.addTask {
                     let name: String = joined?.identity.name ?? hostName()
                     await NetworkWarnings(store: store, hostName: name, log: log).run {
@@ -251,7 +253,10 @@ package struct NetworkProcess: Sendable {
             cache: cache, kinds: [.service, .endpointSlice, .node],
             indexes: [.endpointSlice: [.label]])
         var isFirst: Bool = true
+        let progress = ProgressCounter("following Services")
         await memory.run(follower) { view, changes in
+            progress.begin()
+            defer { progress.end() }
             await network.observe(view, changes)
             if kubernetes.isEnabled(.proxy) {
                 for proxy in network.proxies { proxy.observe(view, changes) }

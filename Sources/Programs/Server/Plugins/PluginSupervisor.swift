@@ -33,6 +33,7 @@ struct PluginSupervisor: Sendable {
     let api: APIServer?
     /// The index of a `--plugin` program to run instead. Such a child always runs.
     var userPlugin: Int?
+    let watchdog: PluginWatchdog = PluginWatchdog()
 
     private var userProgram: String? { userPlugin.map { kubernetes.pluginPaths[$0] } }
 
@@ -158,6 +159,7 @@ struct PluginSupervisor: Sendable {
         try? Files.ensureDirectory(folder, mode: 0o700)
         try? Files.replace(pidPath, with: Bytes("\(pid)\n".utf8))
         defer { Files.remove(pidPath) }
+        async let _: Void = userPlugin == nil ? watchdog.watch(pid, link: link, log: log) : ()
         let exit = await withTaskCancellationHandler {
             await Self.waitForExit(of: pid)
         } onCancel: {

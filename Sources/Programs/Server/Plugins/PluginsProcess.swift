@@ -39,6 +39,7 @@ package struct PluginsProcess: Sendable {
 
     /// Runs until the server ends, other processes lead every plugin, or the API's address changes.
     package func run(_ link: SupervisorLink, socketFolder: String) async throws {
+        link.reportProgress()
         let stop = StopLatch()
         StopSignals.whenRaised { stop.raise() }
         link.whenSupervisorEnds {
@@ -139,6 +140,7 @@ package struct PluginsProcess: Sendable {
         let definitionService = DefinitionService(store: store, controllers)
         let schedulerService = SchedulerService(store: store, scheduler)
         await withTaskGroup(of: Void.self) { tasks in
+            tasks.addTask { await ProcessProgress.count([]) }
             tasks.addTask { await MetricsPort.serve([metrics], on: metricsPort) }
             if kubernetes.isEnabled(.controllers) {
                 tasks.addTask { await controllerService.run() }

@@ -9,6 +9,7 @@ import PodRules
 import PodRuntime
 import Reconciling
 import Resources
+import Stalls
 
 enum AgentMessage: Sendable {
     case input(AgentInput)
@@ -42,8 +43,11 @@ extension NodeAgent {
     func loop(_ group: inout DiscardingTaskGroup) async {
         var state = ShellState(core: makeCore(), features: runtime.features)
         defer { for timer in state.timers.values { timer.cancel() } }
+        let progress = ProgressCounter("the pod loop")
         while true {
             for message in await mailbox.next() {
+                progress.begin()
+                defer { progress.end() }
                 switch message {
                 case .input(let input): await feed(input, &state, &group)
                 case .stopPods(let done):

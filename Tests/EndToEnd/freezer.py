@@ -1,0 +1,59 @@
+"""Makes a process, some of its threads or its disk hang, without a signal."""
+
+import contextlib
+import ctypes
+import os
+import pathlib
+import subprocess
+import sys
+
+SEIZE, INTERRUPT, ALL_CHILDREN = 0x4206, 0x4207, 0x40000000
+SYNCS = "fsync,fdatasync,syncfs"
+
+
+@contextlib.contextmanager
+def frozen(pid, thread=""):
+    """Meanwhile a tracer holds all threads of the process, or those with this name."""
+    with subprocess.Popen([sys.executable, __file__, str(pid), thread],
+                          stdout=subprocess.PIPE) as tracer:
+        try:
+            assert tracer.stdout.readline() == b"held\n", f"cannot hold process {pid}"
+            yield
+        finally:
+            tracer.kill()
+
+
+@contextlib.contextmanager
+def delayed_syncs(pids, seconds=3600):
+    """Meanwhile each sync of these processes takes that long."""
+    with subprocess.Popen(
+            ["strace", "-f", "-qq", "-o", os.devnull, "-e", f"trace={SYNCS}", "-e",
+             f"inject={SYNCS}:delay_exit={seconds}s", *(f"--attach={pid}" for pid in pids)],
+            stderr=subprocess.DEVNULL) as tracer:
+        try:
+            yield
+            assert tracer.poll() is None, "strace has ended early"
+        finally:
+            tracer.kill()
+
+
+def hold(pid, name):
+    trace = ctypes.CDLL(None).ptrace
+    trace.argtypes = [ctypes.c_long] * 4
+    tasks, seen, held = pathlib.Path(f"/proc/{pid}/task"), set(), 0
+    while new := set(tasks.iterdir()) - seen:
+        seen |= new
+        for task in new:
+            with contextlib.suppress(OSError):
+                if name in ("", (task / "comm").read_text().strip()):
+                    held += not (trace(SEIZE, int(task.name), 0, 0)
+                                 or trace(INTERRUPT, int(task.name), 0, 0))
+    print("held" if held else "failed", flush=True)
+    # A killed process ends only when its tracer has waited for each thread.
+    with contextlib.suppress(ChildProcessError):
+        while True:
+            os.waitpid(-1, ALL_CHILDREN)
+
+
+if __name__ == "__main__":
+    hold(*sys.argv[1:])

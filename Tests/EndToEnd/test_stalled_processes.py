@@ -1,0 +1,81 @@
+"""Processes that hang are named and replaced, and a damaged containerd begins anew."""
+
+import pathlib
+import unittest
+
+from cluster import MARTLET, Cluster, is_gone, run, wait_for
+from freezer import frozen
+from images import require_containerd
+from network import require_isolated_root
+from pods import IDLE, PodTools, container, pod
+
+
+class StallTests(PodTools, unittest.TestCase):
+    def start(self, nodes):
+        require_isolated_root()
+        require_containerd()
+        self.cluster = Cluster(replicas=1, nodes=nodes, flags=["--runtime=containerd"])
+        self.addCleanup(self.cluster.close)
+        self.cluster.up(seconds=300)
+        self.data = pathlib.Path(self.cluster.directory)
+
+    def martlet(self, command):
+        flag = (f"--kubeconfig={self.data}/kubeconfig" if command == "why"
+                else f"--data-dir={self.data}")
+        return run([MARTLET, command, flag], check=False, timeout=120)
+
+    def test_frozen_processes_are_named_and_replaced_while_pods_run_on(self):
+        self.start(nodes=2)
+        nodes = "node-1", "node-2"
+        self.create(*(pod(node, container(IDLE), nodeName=node, restartPolicy="Always")
+                      for node in nodes))
+        for node in nodes:
+            self.ready(node)
+        server = self.cluster.pid("replica-1")
+        pids = {"network": self.cluster.pid("network"), "node-2": self.cluster.pid("node-2"),
+                "containerd": int((self.data / "node-1/containerd/pid").read_text()),
+                "the plugin process": int(wait_for("the plugins", lambda: next(
+                    self.data.glob("plugins-1/pid"), None)).read_text())}
+        for pid in pids.values():
+            self.enterContext(frozen(pid))
+        said = {"status": "", "why": ""}
+
+        def are_named():
+            for command in said:
+                said[command] += " ".join(self.martlet(command).out.split())
+            for text in said.values():
+                for name in pids:
+                    self.assertIn(f"{name} is stalled", text)
+            return True
+        wait_for("the verdicts", are_named, every=2)
+        wait_for("the replacements", lambda: all(map(is_gone, pids.values())), seconds=90)
+        logs = "".join(path.read_text(errors="replace") for path in self.data.glob("*/*.log"))
+        for pid in pids.values():
+            self.assertIn(f"of process {pid}: state t", logs)
+        self.create(pod("later", container(IDLE)))
+        self.ready("later")
+        wait_for("health", lambda: self.martlet("status").code == 0, seconds=120, every=1)
+        self.assertEqual([self.main(node)["restartCount"] for node in nodes], [0, 0])
+        self.assertEqual(self.cluster.pid("replica-1"), server)
+
+    def test_damaged_databases_of_containerd_are_set_aside(self):
+        # Without its two first pages a database does not open. Other damage crashes containerd.
+        damages = {"node-1": ("meta.db", 0), "node-2": ("meta.db", 8192),
+                   "node-3": ("metadata.db", 0), "node-4": ("metadata.db", 8192)}
+        self.start(nodes=len(damages))
+        self.create(*(pod(node, container(IDLE), nodeName=node, restartPolicy="Always")
+                      for node in damages))
+        for node in damages:
+            self.ready(node)
+        self.cluster.stop(seconds=120)
+        wait_for("the shims to end", lambda: run(
+            ["pgrep", "-x", "containerd-shim"], check=False).code == 1)
+        for node, (name, intact) in damages.items():
+            for path in self.data.glob(f"{node}/containerd/data/*/{name}"):
+                content = path.read_bytes()
+                path.write_bytes(content[:intact].ljust(len(content), b"\0"))
+        self.cluster.up(seconds=300)
+        for node, (name, _) in damages.items():
+            self.event(node, "ContainerRuntimeReset")
+            self.until(node, lambda node=node: self.cluster.kubectl("exec", node, "--", "true"))
+            self.assertTrue(list(self.data.glob(f"{node}/containerd/data.damaged-1/*/{name}")))
