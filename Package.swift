@@ -355,7 +355,7 @@ let modules: [Target] = [
     // Carries the data of local volumes to or from their nodes.
     module(
         "Backups/VolumeCopies",
-        "APIServer Backup Catalogue Joining Volumes Crypto Logging NIOCore "
+        "APIServer Backup Catalogue Joining NodeGate Volumes Crypto Logging NIOCore "
             + "NIOPosix"),
     // Keeps backups in a folder, on a remote or in a repository.
     module("Backups/Destinations", "BackupPlanner ClusterSettings VolumeCopies Crypto Logging"),

@@ -56,6 +56,30 @@ struct GateTests {
         return put(Object(kind: .event, json: try f.document(.event, name, fields)))
     }
 
+    @Test func anAgentOnlyOverwritesItsOwnKeyOfAPause() async throws {
+        try await withGate { gate, f in
+            let (id, store) = (PauseKeys.newID(), f.pipeline.cache.store)
+            func report(_ node: String, bytes: Int = 1, lease: Int64 = 0) -> CommitRequest.Mutation
+            {
+                let value = Bytes(repeating: 1, count: bytes)
+                return .put(key: PauseKeys.key(of: node, round: id), value: value, lease: lease)
+            }
+            #expect(await failure(gate, report("n1")) == .permissionDenied)
+            let lease = try await store.leaseGrant(id: 0, ttlSeconds: 600).id
+            _ = try await store.commit(
+                CommitRequest(mutations: ["n1", "n2"].map { report($0, lease: lease) }))
+            #expect(await failure(gate, report("n1", bytes: 2)) == nil)
+            #expect(await failure(gate, report("n2")) == .permissionDenied)
+            #expect(await failure(gate, report("n1"), report("n2")) == .permissionDenied)
+            #expect(await failure(gate, report("n1", bytes: 5_000)) == .permissionDenied)
+            let found = try await gate.range(RangeRequest(PauseKeys.range(round: id))).keyValues
+            #expect(found.map(\.value.count) == [2, 1] && found.allSatisfy { $0.lease == lease })
+            await #expect(throws: StoreError.self) {
+                try await gate.range(RangeRequest(.prefix(Bytes("/martlet/pauses/".utf8))))
+            }
+        }
+    }
+
     @Test func anAgentReadsOnlyWhatItNeeds() async throws {
         try await withGate { gate, _ in
             #expect(try await count(gate, "/registry/minions/n1") == 1)

@@ -195,7 +195,7 @@ class ProcessTests(InUse, unittest.TestCase):
         for volume in volumes:
             (volume / "word").write_text("saved")
         wait_for("idle volumes", lambda: re.search(
-            "(?s)/c on [^\n]*without a pause.*/d on [^\n]*without a pause.*/e: missing: its annot",
+            "(?s)/c on [^\n]*without a pause.*/d on [^\n]*without a pause.*/e: excluded: its",
             run(self.command).out), every=1)
         with restored(self.file) as (storage, _):
             self.assertEqual(os.listdir(storage / volumes[2].name), [])

@@ -19,13 +19,40 @@ struct PodPausesTests {
         #expect(await runs {} == 1)
         #expect(await runs { pauses.begin(["b"]) } == 1)
         #expect(await runs { pauses.end() } == 1)
-        pauses.begin(["a", "b"])
-        #expect(await runs { pauses.end() } == 2)
+        let interrupted = await runs {
+            pauses.begin(["a", "b"])
+            Task { pauses.end() }
+        }
+        #expect(interrupted == 2)
         #expect(await runs {} == 1)
     }
 
-    @Test func `The check waits for the end of the pause`() async {
+    @Test func `Nothing enters a namespace while it is paused`() async {
+        let order = Watched<[String]>([])
         pauses.begin(["a"])
-        #expect(await runs { Task { pauses.end() } } == 2)
+        Task {
+            await pauses.entering("b") { order.update { $0.append("b") } }
+            order.update { $0.append("end") }
+            pauses.end()
+        }
+        await pauses.entering("a") { order.update { $0.append("a") } }
+        #expect(order.value == ["b", "end", "a"])
+    }
+
+    @Test func `A pause waits for what is entering`() async {
+        let step = Watched(0)
+        Task {
+            await pauses.entering("a") {
+                step.update { $0 = 1 }
+                await step.wait { $0 == 2 }
+                step.update { $0 = 3 }
+            }
+        }
+        await step.wait { $0 == 1 }
+        pauses.begin(["a"])
+        await pauses.awaitEntries(milliseconds: 1)
+        Task { step.update { $0 = 2 } }
+        await pauses.awaitEntries(milliseconds: 600_000)
+        #expect(step.value == 3)
     }
 }

@@ -120,6 +120,23 @@ struct BackupContentsTests {
         #expect(notes[2].hasPrefix("volumes of a1 are left out: "))
     }
 
+    @Test func aPodsVolumesFromTwoAttemptsAreNotGood() throws {
+        let broken = VolumeCollector.Supplier(node: "a1", isPartial: true) { _ in
+            let events = VolumeEvent.live(["db"], in: shop.path + "/a1")
+            return {
+                guard let event = try events() else { throw BackupError("its agent has died") }
+                guard case .end(var outcome) = event else { return event }
+                outcome.companions = ["log"]
+                return .end(outcome)
+            }
+        }
+        let contents = try save(1, [broken, agent("a1"), agent("s1")])
+        let verdicts = contents.records.prefix(3).map {
+            ClaimCopy($0, in: contents, made: .now(), damage: nil).verdict
+        }
+        #expect(verdicts == [.flawed, .flawed, .good])
+    }
+
     @Test func aCopyWithoutTheAgentNamesTheCommandsThatDidNotRun() throws {
         let direct = VolumeCollector.Supplier(node: "a1") { _ in
             inventory.notingSkippedCommands(

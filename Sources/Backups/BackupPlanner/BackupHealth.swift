@@ -55,6 +55,16 @@ package struct BackupHealth: Sendable {
                 : "the newest backup is dated in the future, so check the clocks")
     }
 
+    /// One line for each reason, which names all of its claims.
+    ///
+    /// - Parameter reasons: by subject, why backups do not hold it.
+    package static func notes(onUncopied reasons: [String: String]) -> [String] {
+        Dictionary(grouping: reasons, by: \.value).map { reason, claims in
+            let state: String = reason == BackupContents.exclusion ? "excluded" : "not backed up"
+            return "\(state): \(claims.map(\.key).sorted().joined(separator: ", ")) (\(reason))"
+        }.sorted()
+    }
+
     private mutating func judge(
         _ newest: CatalogueItem, in catalogue: Catalogue, _ policy: BackupPolicy,
         claims: Set<String>?
@@ -83,6 +93,8 @@ package struct BackupHealth: Sendable {
                     + " \(BackupContents.exclusionKey)=true"
             )
         }
+        let skews = newest.contents?.skews { claims?.contains($0.subject) != false } ?? []
+        notes += skews.map(\.text)
         let listed = copies.filter { $0.verdict != .empty }.map(\.subject)
         if policy.mode != .omitted, let new = claims?.subtracting(listed).sorted(), !new.isEmpty {
             notes.append(
@@ -102,6 +114,8 @@ package struct BackupHealth: Sendable {
         case (_, .changed) where policy.mode == .live:
             return "run `martlet config set backup-consistent true`"
         case (_, .changed) where mode == .live: return again
+        case (_, .changed) where copy.text.contains(VolumeOutcome.unpausedWriter):
+            return "end or restart that writer, and \(again)"
         case (_, .changed):
             return "give its node reflinks or room for a second copy, or raise the pod's"
                 + " martlet.io/backup-pause, and \(again)"
@@ -120,8 +134,8 @@ package struct BackupHealth: Sendable {
         }
         guard findings.packs.isEmpty, let example = broken.first else {
             return
-                "repair it with restic 0.17 or later and run `martlet backup verify \(place)`,"
-                + " or set another backup-repository"
+                "correct that and run `martlet backup verify \(place)`, which leads to another"
+                + " repair, or set another backup-repository"
         }
         return
             "if the next backup does not heal the damaged ones, such as \(place)#\(example),"

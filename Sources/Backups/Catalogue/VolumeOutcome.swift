@@ -25,6 +25,10 @@ package struct VolumeOutcome: Codable, Sendable, Hashable {
     package static let unchecked: VolumeOutcome = VolumeOutcome(
         state: .saved, remark: "release 0.3 does not check for changes")
 
+    package static let copiedApart: String = "its pod's other volumes were copied earlier"
+    /// Begins a problem, which goes on to name the writer.
+    package static let unpausedWriter: String = "a writer could not be paused"
+
     package var state: State
     /// What went wrong or falls short of what was asked; always set if the data is missing.
     package var problem: String?
@@ -40,10 +44,13 @@ package struct VolumeOutcome: Codable, Sendable, Hashable {
     /// The other volumes on its node that the same pods use.
     package var companions: [String]?
     /// Copies with the same id are proven to show one instant, whatever their nodes' clocks say.
-    /// Releases up to 0.6 set neither this nor the field below.
+    /// Releases up to 0.6 set neither this nor the fields below.
     package var instantID: String?
     /// Why the copy may show another instant than the rest of its namespace.
     package var skewReason: String?
+    /// As `bytes`, without blocks of zeros. A preallocated file has many or none of those in an
+    /// archive, depending on whether it was read before.
+    package var dataBytes: UInt64?
 
     package init(state: State, problem: String? = nil, remark: String? = nil) {
         (self.state, self.problem, self.remark) = (state, problem, remark)
@@ -63,7 +70,17 @@ package struct VolumeOutcome: Codable, Sendable, Hashable {
     /// Whether the copy was made as a restore needs it.
     package var isSound: Bool { state == .saved && problem == nil }
 
+    /// Whether it has under half of another copy's data, and lacks more than a few files.
+    package func isMuchSmaller(than other: VolumeOutcome) -> Bool {
+        let isExact: Bool = dataBytes != nil && other.dataBytes != nil
+        guard let own = isExact ? dataBytes : bytes,
+            let more = isExact ? other.dataBytes : other.bytes
+        else { return false }
+        return own < more / 2 && more - own > 64 << 10
+    }
+
     package var text: String {
+        if problem == BackupContents.exclusion { return "excluded: \(BackupContents.exclusion)" }
         let pause: String? = pauseMilliseconds.map {
             "as of one instant, " + ($0 == 0 ? "without a pause" : "in a pause of \($0) ms")
         }

@@ -1,5 +1,6 @@
 import AgentCore
 import Basics
+import Catalogue
 import Documents
 import Host
 import Objects
@@ -8,6 +9,12 @@ import Resources
 
 /// The pods of an agent, as a copy of their volumes needs them. All calls block.
 struct NodePods: Sendable {
+    struct Writers {
+        var targets: [WriterPause.Target] = []
+        /// By volume: which of its writers cannot be paused.
+        var unpaused: [String: String] = [:]
+    }
+
     let storage: String
     let runtime: any ContainerRuntime
     let pods: @Sendable () -> [Object]
@@ -31,19 +38,64 @@ struct NodePods: Sendable {
         }
     }
 
+    /// Pods come and go during a backup, so each step asks again.
+    func users(of group: [String]) throws -> [VolumeUser] { try users().using(group) }
+
     /// The running containers that may write to the users' volumes.
-    func writers(among users: [VolumeUser]) throws -> [WriterPause.Target] {
-        try users.flatMap { user in
-            let names: [String] = user.containers.filter { !$0.written.isEmpty }.map(\.name)
-            return try running(in: user.uid).filter { names.contains($0.name) }
-        }.compactMap { container in
-            guard let process = try blockOn({ await runtime.process(of: container) }) else {
-                return nil
+    ///
+    /// - Parameter mappers: by volume, the processes that have mapped a file of it for writing.
+    func writers(among users: [VolumeUser], mappers: [String: Set<Int32>]) throws -> Writers {
+        var writers = Writers()
+        var strangers = Set(mappers.values.joined())
+        for user in users {
+            for container in try running(in: user.uid) {
+                guard
+                    let written = user.containers.first(where: { $0.name == container.name })?
+                        .written,
+                    !written.isEmpty
+                else { continue }
+                if let target: WriterPause.Target = try target(for: container) {
+                    writers.targets.append(target)
+                    strangers.subtract(target.members(among: strangers))
+                } else if try !hasEnded(container) {
+                    for name in written {
+                        writers.unpaused[name] =
+                            "\(VolumeOutcome.unpausedWriter): the process of container"
+                            + " \(container.name) in pod \(user.name) was not found"
+                    }
+                }
             }
-            guard let file: String = process.cgroup?.freezerFile, try Files.isPresent(file) else {
-                return .processes(process.id)
+        }
+        // A process that has ended since has no root directory.
+        for pid in strangers where Files.linkTarget("/proc/\(pid)/root") != nil {
+            for (name, pids) in mappers where pids.contains(pid) {
+                writers.unpaused[name] =
+                    "\(VolumeOutcome.unpausedWriter): process \(pid) maps one of its files, and is"
+                    + " in no container that mounts the claim"
             }
+        }
+        return writers
+    }
+
+    private func target(for container: RuntimeContainer) throws -> WriterPause.Target? {
+        guard let process = try blockOn({ await runtime.process(of: container) }) else {
+            return nil
+        }
+        if let file: String = process.cgroup?.freezerFile, try Files.isPresent(file) {
             return .freezer(file)
+        }
+        return try Files.isPresent("/proc/\(process.id)") ? .processes(process.id) : nil
+    }
+
+    /// The runtime learns of an exit a moment after the process is gone.
+    private func hasEnded(_ container: RuntimeContainer) throws -> Bool {
+        try blockOn {
+            await interruptible {
+                await runtime.waitForExit(container.id)
+            } by: {
+                try? await Task.sleep(for: .seconds(2))
+            }
+            return await runtime.containerStatus(container.id)?.state != .running
         }
     }
 

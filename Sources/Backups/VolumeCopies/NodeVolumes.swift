@@ -71,6 +71,12 @@ package struct NodeVolumes: Sendable {
         return nil
     }
 
+    /// The size of the volume's files, without holes and preallocated space; nil if it has no
+    /// directory. An agent of release 0.6 can only tell what the volume takes on the disk.
+    package func dataBytes(of volume: LocalVolume) throws -> UInt64? {
+        try measure(volume).map { (try? call(.measureData, $0.place).bytes) ?? $0.bytes }
+    }
+
     package static func open(
         _ call: VolumeCall, _ place: VolumePlace, on connection: HTTPClientConnection
     )

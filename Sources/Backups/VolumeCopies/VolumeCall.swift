@@ -7,6 +7,8 @@ package enum VolumeCall: String, Sendable {
     case keep
     case discard
     case measure
+    /// As `measure`, but counts only what was written to its files. It is new in release 0.7.
+    case measureData = "measure-data"
     /// Names all directories of the node, whichever volume the route names.
     case list
     /// The two ends of a move, which speak through a `MirrorLink` and give no `Answer`.

@@ -1,6 +1,5 @@
 import Backup
 import Basics
-import Catalogue
 import HTTP
 import Host
 import Logging
@@ -26,11 +25,8 @@ enum VolumeStream {
         }
     }
 
-    /// Sends all volumes of a node as `VolumeFrames`.
-    static func send(
-        _ copier: VolumeCopier, _ mode: VolumeMode, skipping: Set<String>,
-        to writer: HTTPResponseWriter
-    )
+    /// Sends volumes of a node as `VolumeFrames`.
+    static func send(_ copier: VolumeCopier, _ request: CopyRequest, to writer: HTTPResponseWriter)
         async
     {
         await respond(writer) { write in
@@ -42,7 +38,7 @@ enum VolumeStream {
                 }
             }
             defer { heartbeat.cancel() }
-            try copier.copy(mode, skipping: skipping) {
+            try copier.copy(request) {
                 if writer.isCancelled { throw CancellationError() }
             } emit: {
                 try write(try VolumeFrames.frame($0))

@@ -1,14 +1,16 @@
 package import APIServer
 import Backup
 import Basics
-package import Catalogue
+import Catalogue
 package import HTTP
 import Host
 package import HostFiles
 import Identity
 import Joining
+import NodeGate
 import Objects
 package import PortRoutes
+package import Store
 import Streams
 
 /// Carries a node's volumes from its agent, through a server, to whoever makes a backup.
@@ -16,8 +18,8 @@ package enum VolumeTransfer {
     /// Followed by the node's name.
     private static let prefix: String = "/martlet/backup/volumes/"
 
-    /// An agent of release 0.3 ignores it.
-    private static func query(_ mode: VolumeMode) -> String { "copy=\(mode.rawValue)" }
+    /// What agents since release 0.4 answer to a query that they do not know.
+    package static let unknownRequest: String = "its agent is newer than this server"
 
     /// In the agent, on its tunnel to a server.
     package struct Sender: HTTPHandler {
@@ -34,15 +36,10 @@ package enum VolumeTransfer {
         ) -> any HTTPRequestReceiver {
             guard head.path == prefix + copier.node else { return next.handle(head, stream) }
             return AsyncHTTPHandler(bodyBytesMax: 0) { _, writer in
-                let parts = head.query.split(separator: "&skip=").map(String.init)
-                guard
-                    let mode = [VolumeMode.live, .consistent].first(where: {
-                        query($0) == parts.first
-                    })
-                else {
-                    return VolumeStream.fail(writer, 400, "its agent is newer than this server")
+                guard let request = CopyRequest(query: String(head.query)) else {
+                    return VolumeStream.fail(writer, 400, unknownRequest)
                 }
-                await VolumeStream.send(copier, mode, skipping: Set(parts.dropFirst()), to: writer)
+                await VolumeStream.send(copier, request, to: writer)
             }.handle(head, stream)
         }
     }
@@ -71,8 +68,11 @@ package enum VolumeTransfer {
     /// On a server's API port. Volumes hold anything, so only `system:masters` may ask.
     package struct Relay: Sendable {
         private let tunnels: AgentTunnels
+        private let store: any Store
 
-        package init(tunnels: AgentTunnels) { self.tunnels = tunnels }
+        package init(tunnels: AgentTunnels, store: any Store) {
+            (self.tunnels, self.store) = (tunnels, store)
+        }
 
         /// Nil unless an administrator opens a stream of `VolumeCall`.
         package func streams(for head: HTTPRequestHead) -> (any HTTPHandler)? {
@@ -93,9 +93,12 @@ package enum VolumeTransfer {
         package func route(for head: HTTPRequestHead) -> PortRoute? {
             guard head.path.hasPrefix(prefix), isFromAdministrator(head) else { return nil }
             return PortRoute { _, _, writer in
-                guard let tunnel = await tunnels.open(to: String(head.path.dropFirst(prefix.count)))
+                let node = String(head.path.dropFirst(prefix.count))
+                guard let tunnel = await tunnels.open(to: node)
                 else { return VolumeStream.fail(writer, 503, "its agent is not connected") }
                 do {
+                    let seat = try await seat(node, for: CopyRequest(query: String(head.query)))
+                    defer { seat?.cancel() }
                     let response = try await tunnel.streaming(
                         HTTPClientRequest(method: "POST", target: "\(head.path)?\(head.query)"))
                     writer.onCancel { response.cancel() }
@@ -107,25 +110,48 @@ package enum VolumeTransfer {
                 }
             }
         }
+
+        /// For a round of several nodes: creates the node's key, and keeps it until the returned
+        /// task is cancelled. It goes by itself if this server is lost.
+        private func seat(_ node: String, for request: CopyRequest?) async throws -> Task<
+            Void, Never
+        >? {
+            guard case .namespace(let round, _)? = request, round.nodes.count > 1 else {
+                return nil
+            }
+            let lease: Int64 = try await store.leaseGrant(id: 0, ttlSeconds: 60).id
+            let key: Bytes = PauseKeys.key(of: node, round: round.id)
+            _ = try await store.commit(
+                CommitRequest(mutations: [.put(key: key, value: [], lease: lease)]))
+            return Task {
+                while (try? await Task.sleep(for: .seconds(10))) != nil {
+                    _ = try? await store.leaseKeepAlive(id: lease)
+                }
+                _ = try? await store.leaseRevoke(id: lease)
+            }
+        }
     }
 
     /// Asks a server of this data directory. The source blocks, and fails if the stream breaks.
     package static func fetch(
-        node: String, _ mode: VolumeMode, skipping: Set<String>, through directory: DataDirectory
+        node: String, _ request: CopyRequest, through directory: DataDirectory
     ) throws -> VolumeEvent.Source {
         guard NameRules.dnsSubdomain(node).isEmpty else {
             throw CommandError("no node has this name")
         }
-        func open(_ more: String) throws -> BackupFile.Source {
+        func open(_ request: CopyRequest) throws -> BackupFile.Source {
             try VolumeStream.open(
-                "\(prefix)\(node)?\(query(mode))\(more)", on: try connect(through: directory))
+                "\(prefix)\(node)?\(request.query)", on: try connect(through: directory))
         }
-        let skips = skipping.sorted().filter { NameRules.dnsSubdomain($0).isEmpty }.map {
-            "&skip=" + $0
+        guard case .all(let mode, let skipping) = request else {
+            return try VolumeFrames.events(in: try open(request), mode: .consistent)
         }
-        // An agent of release 0.5 refuses that, and sends all volumes.
-        let body = try (skips.isEmpty ? nil : try? open(skips.joined())) ?? open("")
-        return try VolumeFrames.events(in: body, mode: mode)
+        if !skipping.isEmpty, let body = try? open(request) {
+            return try VolumeFrames.events(in: body, mode: mode)
+        }
+        // An agent of release 0.5 skips none. With this call on the right of `??`, Swift 6.3.1
+        // frees its error and then throws an invalid one.
+        return try VolumeFrames.events(in: try open(.all(mode, skipping: [])), mode: mode)
     }
 
     /// As an administrator, to a server of this data directory. Blocks.

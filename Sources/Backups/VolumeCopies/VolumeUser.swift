@@ -28,6 +28,7 @@ package struct VolumeUser: Sendable {
 
     /// `NAMESPACE/NAME`
     let name: String
+    let namespace: String
     let uid: String
     /// The uid of the StatefulSet or operator's object that controls it. The pods of one may be the
     /// members of a replicated database.
@@ -47,6 +48,7 @@ package struct VolumeUser: Sendable {
     package init(pod: JSON, links: [String: String]) {
         func text(_ field: String) -> String { pod.path("metadata", field)?.stringValue ?? "" }
         (name, uid) = ("\(text("namespace"))/\(text("name"))", text("uid"))
+        namespace = text("namespace")
         let owner: JSON? = pod.path("metadata", "ownerReferences")?.elements.first {
             $0["controller"] == .bool(true)
                 && !["ReplicaSet", "Job", "Node"].contains($0["kind"]?.stringValue ?? "")
@@ -131,5 +133,15 @@ package struct VolumeUser: Sendable {
             groups = groups.filter { $0.isDisjoint(with: used) } + (joined.isEmpty ? [] : [joined])
         }
         return groups.map { $0.sorted() }.sorted { $0.lexicographicallyPrecedes($1) }
+    }
+}
+
+extension [VolumeUser] {
+    /// Those that mount one of the volumes.
+    func using(_ group: [String]) -> [VolumeUser] { filter { !$0.volumes.isDisjoint(with: group) } }
+
+    /// Whether any of their containers may write to one of the volumes.
+    func write(to group: [String]) -> Bool {
+        flatMap(\.containers).contains { !$0.written.isDisjoint(with: group) }
     }
 }

@@ -14,6 +14,21 @@ package final class WriterPause {
         case freezer(String)
         /// The first process of a container that has no cgroup.
         case processes(Int32)
+
+        /// Those of the processes that stop with this target.
+        func members(among pids: Set<Int32>) -> Set<Int32> {
+            guard !pids.isEmpty else { return [] }
+            switch self {
+            case .processes(let first):
+                return pids.intersection(ProcessTable().members(ofContainer: first))
+            case .freezer(let file):
+                // The name of a container's cgroup holds its id.
+                guard let cgroup = file.pathParts.dropLast().last else { return [] }
+                return pids.filter {
+                    (try? Files.readTextIfPresent("/proc/\($0)/cgroup"))?.contains(cgroup) == true
+                }
+            }
+        }
     }
 
     package struct Expired: Error {}

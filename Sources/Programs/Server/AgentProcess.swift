@@ -86,7 +86,9 @@ package struct AgentProcess {
         await membership?.whenRemoved { await agent.leaveCluster() }
         probes.begin(agent.setCondition)
         let health = HealthClient(servers, tls: tls, sharing: channel)
-        let copier = VolumeCopier(directory, node: node, runtime: runtime) { agent.currentPods }
+        let copier = VolumeCopier(directory, node: node, runtime: runtime, store: store) {
+            agent.currentPods
+        }
         if joined != nil { RestoredVolumes.guardTrash(tls: tls) { servers.endpoints } }
         let stager = VolumeStager(directory, node: node)
         let handler = VolumeTransfer.Sender(

@@ -24,6 +24,8 @@ package struct BackupMaker: Sendable {
     private let layout: ClusterLayout
     /// Nil under `martlet up`.
     private let server: String?
+    /// What is being done for a backup file; nil in between.
+    let activity: Locked<String?> = Locked(nil)
 
     package init(_ directory: DataDirectory) throws {
         self.directory = directory
@@ -49,7 +51,8 @@ package struct BackupMaker: Sendable {
     /// The nodes of this host.
     private var ownNodes: [String] { server.map { [$0] } ?? (1...64).map { "node-\($0)" } }
 
-    /// Where volumes are looked for: at each node's agent, then in this data directory.
+    /// Where volumes are looked for: at the agents of each namespace together, at each node's
+    /// agent, and then in this data directory.
     private func suppliers(
         _ inventory: ClaimInventory, _ mode: VolumeMode, isRunning: Bool
     ) throws -> [VolumeCollector.Supplier] {
@@ -58,39 +61,49 @@ package struct BackupMaker: Sendable {
         let used: [String] = ownNodes.filter { node in
             (try? Files.volumeNames(in: directory.storagePath(node)))?.isEmpty != true
         }
-        return inventory.nodes.union(used + restored).sorted().flatMap { node in
-            func folder(_ path: String, read: @escaping ([String]) -> VolumeEvent.Source)
-                -> VolumeCollector.Supplier
-            {
-                VolumeCollector.Supplier(node: node) { held in
-                    read(try Files.volumeNames(in: path).filter { !held.contains($0) })
+        let rounds = NamespaceRounds(through: directory)
+        let together = isRunning && mode == .consistent ? rounds.suppliers(for: inventory) : []
+        let nodes: [String] = inventory.nodes.union(used + restored).sorted()
+        return together
+            + nodes.flatMap { node -> [VolumeCollector.Supplier] in
+                func folder(_ path: String, read: @escaping ([String]) -> VolumeEvent.Source)
+                    -> VolumeCollector.Supplier
+                {
+                    VolumeCollector.Supplier(node: node) { held in
+                        read(try Files.volumeNames(in: path).filter { !held.contains($0) })
+                    }
                 }
+                let isOwn: Bool = ownNodes.contains(node)
+                var found: [VolumeCollector.Supplier] = []
+                if isRunning || !isOwn {
+                    found.append(
+                        VolumeCollector.Supplier(node: node) { skipped in
+                            guard isRunning else { throw CommandError("this server is stopped") }
+                            let events = try VolumeTransfer.fetch(
+                                node: node, .all(mode, skipping: skipped), through: directory)
+                            return rounds.explaining(events, of: node)
+                        })
+                }
+                if isOwn {
+                    let remark: String? =
+                        isRunning || server != nil ? "read without its agent" : nil
+                    let path = directory.storagePath(node)
+                    let direct = DirectCopy(
+                        folder: path, instantID: isRunning ? "direct/\(node)" : "stopped",
+                        remark: remark,
+                        linked: inventory.linkedVolumes(on: node))
+                    found.append(
+                        folder(path) {
+                            inventory.notingSkippedCommands(
+                                in: rounds.explaining(direct.events($0), of: node), on: node)
+                        })
+                }
+                if restored.contains(node) {
+                    let path: String = RestoredVolumes.folder(of: node, in: directory)
+                    found.append(folder(path) { VolumeOrigins.events($0, in: path) })
+                }
+                return found
             }
-            let isOwn: Bool = ownNodes.contains(node)
-            var found: [VolumeCollector.Supplier] = []
-            if isRunning || !isOwn {
-                found.append(
-                    VolumeCollector.Supplier(node: node) { skipped in
-                        guard isRunning else { throw CommandError("this server is stopped") }
-                        return try VolumeTransfer.fetch(
-                            node: node, mode, skipping: skipped, through: directory)
-                    })
-            }
-            if isOwn {
-                let remark: String? = isRunning || server != nil ? "read without its agent" : nil
-                let path = directory.storagePath(node)
-                found.append(
-                    folder(path) {
-                        inventory.notingSkippedCommands(
-                            in: VolumeEvent.live($0, in: path) { _ in remark }, on: node)
-                    })
-            }
-            if restored.contains(node) {
-                let path: String = RestoredVolumes.folder(of: node, in: directory)
-                found.append(folder(path) { VolumeOrigins.events($0, in: path) })
-            }
-            return found
-        }
     }
 
     /// The volumes of the running cluster.
@@ -134,13 +147,19 @@ package struct BackupMaker: Sendable {
         var progress = ProgressBar()
         var done: UInt64 = 0
         defer { progress.finish() }
+        defer { activity.withLock { $0 = nil } }
         func shown(_ member: BackupFile.Member, _ source: @escaping BackupFile.Source)
             -> BackupFile.Source
         {
             {
                 let piece: Bytes? = try source()
                 done += UInt64(piece?.count ?? 0)
-                progress.say("saving \(member.name): \(byteText(done)) in all")
+                let text: String = "saving \(member.name): \(byteText(done)) in all"
+                progress.say(text)
+                let waits: Bool = piece == nil && mode != .omitted
+                let rest: String =
+                    "waiting for the nodes to copy their volumes: \(byteText(done)) saved"
+                activity.withLock { $0 = waits ? rest : text }
                 return piece
             }
         }
@@ -150,6 +169,7 @@ package struct BackupMaker: Sendable {
             then: { try volumes.nextMember().map { ($0, shown($0, $1)) } }
         ) { shown($0, try open($0, snapshot: snapshot)) }
         progress.finish()
+        activity.withLock { $0 = "reading the backup file back" }
         let report = try BackupReport.verifying(unchecked)
         try Files.rename(unchecked, to: path)
         try Files.syncFolder(of: path)

@@ -52,13 +52,13 @@ package struct ClaimInventory {
             guard (byName[wanted] ?? json)[Self.unreadableMark] == nil else {
                 return Item(subject: subject, place: .elsewhere(BackupContents.undecodable))
             }
+            bound.insert(wanted)
+            if Self.isExcluded(json) {
+                excluded.formUnion(byName[wanted].flatMap { LocalVolume($0) }?.places ?? [])
+                return Item(subject: subject, place: .elsewhere(BackupContents.exclusion))
+            }
             guard let volume: JSON = byName[wanted] else {
                 return Item(subject: subject, place: .elsewhere("it is bound to no volume"))
-            }
-            bound.insert(wanted)
-            if Self.isExcluded(json), let local = LocalVolume(volume) {
-                excluded.formUnion(local.places)
-                return Item(subject: subject, place: .elsewhere(BackupContents.exclusion))
             }
             let other: Item.Place = .elsewhere("only the volumes of local-path are copied")
             return Item(subject: subject, place: LocalVolume(volume).map { .local($0) } ?? other)
@@ -88,19 +88,46 @@ package struct ClaimInventory {
         AnyKind(claim).metadata.annotations[BackupContents.exclusionKey] == "true"
     }
 
-    /// The subjects of a running cluster that should have a good copy.
-    static func owed(in store: any Store) async throws -> Set<String> {
+    /// The claims of a running cluster, without their pods.
+    static func current(in store: any Store) async throws -> ClaimInventory {
         let stored =
             try await store.records(under: ResourceKind.persistentVolumeClaim.prefix().start)
             + store.records(under: ResourceKind.persistentVolume.prefix().start)
-        let items = try ClaimInventory { range in stored.filter { range.contains($0.key) } }.items
-        return Set(
-            items.compactMap { item -> String? in
-                switch item.place {
-                case .local, .elsewhere(BackupContents.undecodable): item.subject
-                case .elsewhere: nil
-                }
-            })
+        return try ClaimInventory { range in stored.filter { range.contains($0.key) } }
+    }
+
+    /// The subjects that should have a good copy.
+    var owed: Set<String> { Set(items.map(\.subject)).subtracting(uncopied.keys) }
+
+    /// By subject, why backups pass over it.
+    package var uncopied: [String: String] {
+        items.reduce(into: [:]) { reasons, item in
+            guard case .elsewhere(let reason) = item.place, reason != BackupContents.undecodable
+            else { return }
+            reasons[item.subject] = reason
+        }
+    }
+
+    /// For each namespace with several claims to copy, where their volumes may be.
+    var sharedNamespaces: [[VolumePlace]] {
+        var volumes: [Substring: [LocalVolume]] = [:]
+        for item in items where item.subject.hasPrefix("claim ") {
+            guard case .local(let volume) = item.place else { continue }
+            volumes[item.subject.prefix { $0 != "/" }, default: []].append(volume)
+        }
+        return volumes.filter { $0.value.count > 1 }.sorted { $0.key < $1.key }
+            .map { $0.value.flatMap(\.places) }
+    }
+
+    /// The node's volumes whose running pod has further claims.
+    func linkedVolumes(on node: String) -> Set<String> {
+        let subjects = Set(groups.joined())
+        var names: Set<String> = []
+        for item in items where subjects.contains(item.subject) {
+            guard case .local(let volume) = item.place, volume.node == node else { continue }
+            names.formUnion(volume.places.map(\.name))
+        }
+        return names
     }
 
     /// `NAMESPACE/NAME` of the claim that is bound to the volume there.

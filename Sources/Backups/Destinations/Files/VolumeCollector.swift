@@ -1,6 +1,7 @@
 package import Backup
 import Basics
 package import Catalogue
+import Glibc
 import Host
 import HostFiles
 package import VolumeCopies
@@ -11,11 +12,16 @@ package final class VolumeCollector {
     /// A place that may have volumes of a node.
     package struct Supplier {
         let node: String
+        /// Whether a later supplier makes up for all that this one fails to deliver.
+        let isPartial: Bool
         /// Is told the volumes that the backup already holds or excludes, which are skipped anyway.
         let open: (_ held: Set<String>) throws -> VolumeEvent.Source
 
-        package init(node: String, open: @escaping (Set<String>) throws -> VolumeEvent.Source) {
-            (self.node, self.open) = (node, open)
+        package init(
+            node: String, isPartial: Bool = false,
+            open: @escaping (Set<String>) throws -> VolumeEvent.Source
+        ) {
+            (self.node, self.isPartial, self.open) = (node, isPartial, open)
         }
     }
 
@@ -24,6 +30,11 @@ package final class VolumeCollector {
     private var failures: [String: String] = [:]
     private var suppliers: ArraySlice<Supplier>
     private var current: (node: String, events: VolumeEvent.Source)?
+    private var isPartial: Bool = false
+    /// The volumes whose pod's other volumes came from an earlier supplier, which then broke off.
+    private var separated: Set<VolumePlace> = []
+    /// By `instantID`. Nodes have their own clocks, but a list should show one time.
+    private var instants: [String: Int64] = [:]
     private let mode: VolumeMode
     private let cluster: String?
     private let excluded: Set<VolumePlace>
@@ -84,6 +95,7 @@ package final class VolumeCollector {
 
     private func openNext() -> (node: String, events: VolumeEvent.Source)? {
         while current == nil, let supplier: Supplier = suppliers.popFirst() {
+            isPartial = supplier.isPartial
             do { current = (supplier.node, try supplier.open(held(of: supplier.node))) } catch {
                 fail(supplier.node, error)
             }
@@ -93,24 +105,31 @@ package final class VolumeCollector {
 
     private func fail(_ node: String, _ error: any Error) {
         current = nil
-        failures[node] = failures[node] ?? "\(error)"
+        if !isPartial { failures[node] = failures[node] ?? "\(error)" }
+        for (place, outcome) in outcomes where place.node == node && outcome.state != .missing {
+            for name in outcome.companions ?? [] {
+                separated.insert(VolumePlace(node: node, name: name))
+            }
+        }
         for (place, outcome) in outcomes
         where place.node == node && outcome.remark == VolumeOutcome.unchecked.remark {
             outcomes[place] = outcome.adding(["its agent may have left files out: \(error)"])
         }
     }
 
+    @inline(never)
     private func pieces(
         of place: VolumePlace, _ events: @escaping VolumeEvent.Source
     ) -> BackupFile.Source {
-        var bytes: UInt64 = 0
+        var (bytes, dataBytes): (UInt64, UInt64) = (0, 0)
         return { [self] in
             do {
                 switch try events() {
                 case .data(let piece)?:
                     bytes += UInt64(piece.count)
+                    dataBytes += Self.dataBytes(in: piece)
                     return piece
-                case .end(let outcome)?: outcomes[place] = outcome
+                case .end(let outcome)?: outcomes[place] = judged(outcome, at: place)
                 case .begin?, nil: throw CommandError("its agent's answer is invalid")
                 }
             } catch {
@@ -119,7 +138,30 @@ package final class VolumeCollector {
             }
             guard outcomes[place]?.state != .missing else { throw BackupFile.Withdrawal() }
             outcomes[place]?.bytes = bytes
+            outcomes[place]?.dataBytes = dataBytes
             return nil
+        }
+    }
+
+    private func judged(_ reported: VolumeOutcome, at place: VolumePlace) -> VolumeOutcome {
+        var outcome: VolumeOutcome = reported
+        if outcome.state == .saved, separated.contains(place) {
+            (outcome.state, outcome.pauseMilliseconds) = (.changed, nil)
+            return outcome.adding([VolumeOutcome.copiedApart])
+        }
+        if let id: String = outcome.instantID {
+            instants[id] = instants[id] ?? outcome.instant
+            outcome.instant = instants[id]
+        }
+        return outcome
+    }
+
+    /// The length of the piece without its blocks of zeros.
+    private static func dataBytes(in piece: Bytes) -> UInt64 {
+        let zeros = Bytes(repeating: 0, count: 4_096)
+        return stride(from: 0, to: piece.count, by: zeros.count).reduce(0) { sum, start in
+            let block = Bytes(piece[start..<min(piece.count, start + zeros.count)])
+            return unsafe memcmp(block, zeros, block.count) == 0 ? sum : sum + UInt64(block.count)
         }
     }
 }

@@ -16,7 +16,14 @@ package struct BackupAdministration: Sendable {
     package init(_ directory: DataDirectory) { self.directory = directory }
 
     /// Has the running server take a backup for each destination, and waits for the end. Blocks.
-    package func takeNow() throws -> (written: [String], failures: [String], problems: [String]) {
+    ///
+    /// - Parameters:
+    ///   - limitSeconds: nil waits for as long as the backup makes progress.
+    ///   - show: is told often what the server is doing.
+    package func takeNow(limitSeconds: UInt64?, show: (String) -> Void) throws -> (
+        written: [String], failures: [String], problems: [String], notes: [String]
+    ) {
+        var deadline = BackupProgress.Deadline(limitSeconds: limitSeconds, now: .now())
         _ = try BackupMaker(directory)
         let advice = "`martlet backup save` needs no server"
         func isRunning() -> Bool { RunningSupervisor(lockPath: directory.lockPath) != nil }
@@ -26,7 +33,9 @@ package struct BackupAdministration: Sendable {
             $0.requested = max($0.requested.saturatingAdd(1), WallTime.now().seconds)
         }.requested
         do {
-            try waitUntil("no server has taken the request", seconds: 60) {
+            try waitUntil(
+                "no server has taken the request", seconds: min(60, max(3, limitSeconds ?? 60))
+            ) {
                 try BackupJournal.read(directory).accepted >= number
             }
         } catch {
@@ -39,8 +48,14 @@ package struct BackupAdministration: Sendable {
             if answers.allSatisfy({ $0.request >= number }) {
                 return (
                     answers.flatMap(\.written), answers.flatMap(\.failures),
-                    answers.flatMap(\.problems)
+                    answers.flatMap(\.problems), Set(answers.flatMap { $0.notes ?? [] }).sorted()
                 )
+            }
+            let progress: BackupProgress? = BackupProgress.read(directory)
+            if let progress { show(progress.activity) }
+            if let reason: String = deadline.check(progress, now: .now()) {
+                throw CommandError(
+                    "\(reason); it is not cancelled, and `martlet status` shows how it ends")
             }
             try blockOn { try await Task.sleep(for: .milliseconds(200)) }
         }
@@ -84,7 +99,8 @@ package struct BackupAdministration: Sendable {
         }
     }
 
-    /// How this host's backup files and their remote copies fare; nil without any.
+    /// How this host's backup files and their remote copies fare; nil without any backup or
+    /// claim to report.
     ///
     /// - Parameter store: tells which claims there are now.
     package func fileHealth(in store: (any Store)?) async throws -> Health? {
@@ -94,9 +110,9 @@ package struct BackupAdministration: Sendable {
                 try BackupListing.catalogue(of: try BackupListing.local(directory), in: directory)
             )
         }
-        guard !catalogue.items.isEmpty else { return nil }
-        let claims: Set<String>? =
-            if let store { try? await ClaimInventory.owed(in: store) } else { nil }
+        let inventory: ClaimInventory? =
+            if let store { try? await ClaimInventory.current(in: store) } else { nil }
+        let claims: Set<String>? = inventory?.owed
         var health = BackupHealth(settings.policy(.folder), catalogue, claims: claims)
         for (id, damage) in journal.remote.damaged.sorted(by: { $0.key < $1.key }) {
             guard let file = settings.remote?.appending(id + BackupRemote.suffix) else { continue }
@@ -105,10 +121,18 @@ package struct BackupAdministration: Sendable {
                     + " backup now`"
             )
         }
-        if !settings.hasVolumes, settings.repository == nil, claims?.isEmpty == false {
-            health.notes.append(
-                "scheduled backups hold no volumes until you set a backup-repository")
+        if settings.repository == nil, let inventory {
+            var reasons: [String: String] = inventory.uncopied
+            if !settings.hasVolumes || catalogue.items.isEmpty {
+                let held = catalogue.items.flatMap(catalogue.copies).filter { $0.verdict == .good }
+                let unheld: Set<String> = inventory.owed.subtracting(held.map(\.subject))
+                let reason: String = settings.reasonForNoCopy
+                for subject in unheld { reasons[subject] = reason }
+                if unheld.isEmpty, !inventory.owed.isEmpty { health.notes.append(reason) }
+            }
+            health.notes += BackupHealth.notes(onUncopied: reasons)
         }
+        guard !catalogue.items.isEmpty || !health.notes.isEmpty else { return nil }
         let summary = health.newest.flatMap { newest in
             newest.contents.map { ["of \(newest.made.rfc3339), claims: \($0.summary.text)"] }
         }
@@ -125,10 +149,21 @@ package struct BackupAdministration: Sendable {
         let activity = try await RepositoryTurn.activity(in: store)
         var record = try await RepositoryRecord.read(location, in: store)
         record.take(pending)
+        let inventory: ClaimInventory = try await .current(in: store)
         var health = record.health(
-            settings.policy(.repository), claims: try await ClaimInventory.owed(in: store),
+            settings.policy(.repository), claims: inventory.owed,
             now: .now())
+        health.lines += BackupHealth.notes(onUncopied: inventory.uncopied)
         if let activity { health.lines.append(activity) }
         return health
+    }
+}
+
+extension BackupSettings {
+    /// Why a local claim has no good copy, as far as the settings tell.
+    var reasonForNoCopy: String {
+        hasVolumes || repository != nil
+            ? "there is no good copy yet, and `martlet backup now` takes one or says why not"
+            : "scheduled backups hold no volumes until you set a backup-repository"
     }
 }

@@ -21,6 +21,8 @@ package struct BackupJournal: Codable, Sendable, Equatable {
         var failures: [String] = []
         /// What the new backups fall short of.
         var problems: [String] = []
+        /// What else to know about them. A server of release 0.6 has none.
+        var notes: [String]?
     }
 
     private static let fileName: String = "backup-journal.json"
@@ -34,6 +36,9 @@ package struct BackupJournal: Codable, Sendable, Equatable {
     package var accepted: Int64 = 0
     var filesAnswer: Answer = Answer(request: 0)
     var repositoryAnswer: Answer = Answer(request: 0)
+
+    /// Whether a server has seen a request, and has not answered all of it.
+    var isServing: Bool { min(filesAnswer.request, repositoryAnswer.request) < accepted }
 
     private static func path(_ directory: DataDirectory) -> String {
         "\(directory.path)/\(fileName)"

@@ -23,6 +23,7 @@ package final class BackupService: Sendable {
     let journal: Locked<BackupJournal> = Locked(BackupJournal())
     /// By destination, the second at which its newest complete backup was made.
     private let successes: Locked<[BackupPolicy.Kind: Int64]> = Locked([:])
+    private let showsProgress: Locked<Bool> = Locked(false)
     private let latest: @Sendable () -> BackupSettings
     private let link: SupervisorLink?
     private let isJoined: Bool
@@ -65,6 +66,7 @@ package final class BackupService: Sendable {
                     try BackupJournal.acceptRequest(directory)
                 }
                 journal.withLock { $0 = seen }
+                await showProgress(isServing: seen.isServing)
                 told = nil
             } catch {
                 let message = "backups: \(error)"
@@ -74,7 +76,27 @@ package final class BackupService: Sendable {
     }
 
     private var hasNews: Bool {
-        isOnDuty && journal.withLock { $0 }.isOutdated(in: directory)
+        isOnDuty
+            && (showsProgress.withLock { $0 } || journal.withLock { $0 }.isOutdated(in: directory))
+    }
+
+    /// A failure is ignored, because it costs only the display.
+    private func showProgress(isServing: Bool) async {
+        showsProgress.withLock { $0 = isServing }
+        var steps: [String] = source.maker.activity.withLock { $0.map { [$0] } ?? [] }
+        if isServing, let other = try? await RepositoryTurn.activity(in: source.store) {
+            steps.append(other)
+        }
+        let progress = BackupProgress(
+            activity: steps.isEmpty ? "waiting for the server" : steps.joined(separator: "; "),
+            beat: MonotonicTime.now().nanoseconds)
+        try? await onThread { [directory] in
+            if isServing {
+                try progress.write(directory)
+            } else {
+                Files.remove(BackupProgress.path(directory))
+            }
+        }
     }
 
     func policy(_ kind: BackupPolicy.Kind, _ settings: BackupSettings) -> BackupPolicy {

@@ -89,6 +89,7 @@ struct BackupWorker {
             return answer.failures.append(failure)
         }
         answer.written += catalogue.items.suffix(1).map(\.location)
+        answer.notes = answer.notes ?? catalogue.items.last?.contents?.skews.map(\.text)
         let problems = BackupHealth(planner.policy, catalogue).problems
         answer.problems += problems.filter { !answer.problems.contains($0) }
     }

@@ -64,7 +64,10 @@ final class FileDuty {
                 folder: files, remote: $0, recipients: settings.recipients, names: remoteNames)
         }
         await serve("backups", &folder, at: files, &answer)
+        let activity: Locked<String?> = service.source.maker.activity
+        if isRequested, copies != nil { activity.withLock { $0 = BackupProgress.uploading } }
         await serve("remote backups", &remote, at: copies, &answer)
+        if isRequested { activity.withLock { $0 = nil } }
         do { try await publish() } catch { tell("\(error)", of: "the list of backups") }
         if isRequested, !Task.isCancelled {
             await service.note { [answer] in $0.filesAnswer = answer }

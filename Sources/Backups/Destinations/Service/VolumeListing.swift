@@ -1,3 +1,4 @@
+import BackupPlanner
 import Basics
 import Catalogue
 import Documents
@@ -12,7 +13,7 @@ import Views
 import VolumeCopies
 import Volumes
 
-/// The local volumes of a running cluster.
+/// The local volumes of a running cluster, and its claims that have none.
 package struct VolumeListing: Sendable {
     package struct Row: Sendable {
         /// `NAMESPACE/NAME`; that of its last claim if the volume is released.
@@ -26,10 +27,15 @@ package struct VolumeListing: Sendable {
         package var bytes: UInt64?
         /// The instant of its newest good copy.
         package let lastBackup: String?
+        /// Set for a claim that has no good copy, or that backups pass over.
+        package var noBackupReason: String?
     }
 
     private let directory: DataDirectory
     private let volumes: [(local: LocalVolume, phase: String, created: WallTime?)]
+    private let claims: [JSON]
+    /// By subject, why backups pass over a claim.
+    private let uncopied: [String: String]
     private let nodes: Set<String>
     /// The Ready nodes that keep local volumes.
     private let keepers: [String]
@@ -56,6 +62,8 @@ package struct VolumeListing: Sendable {
                 && node.status.conditions.contains { $0.type == "Ready" && $0.status == "True" }
         }.map(\.metadata.name)
         let all = try await list("persistentvolumes")
+        claims = try await list("persistentvolumeclaims")
+        uncopied = ClaimInventory(claims: claims, volumes: all).uncopied
         named = Set(
             all.map { CoreV1.PersistentVolume($0) }.flatMap {
                 [$0.metadata.name]
@@ -87,6 +95,10 @@ package struct VolumeListing: Sendable {
         let entries = BackupListing.oldestFirst(
             try BackupListing.all(directory, published: published)
         ).reversed()
+        let usualReason: String =
+            try directory.readLayout().externalStore == nil
+            ? BackupSettings.read(directory).reasonForNoCopy
+            : "a cluster on an external etcd takes no backups"
         var problems: [String: String] = [:]
         var rows: [Row] = volumes.map { volume, phase, created in
             let last = entries.lazy.compactMap {
@@ -95,6 +107,10 @@ package struct VolumeListing: Sendable {
             var row = Row(
                 claim: volume.claim, volume: volume.name, node: volume.node, status: phase,
                 lastBackup: last?.rfc3339)
+            if phase == "Bound" {
+                row.noBackupReason =
+                    uncopied["claim \(volume.claim)"] ?? (last == nil ? usualReason : nil)
+            }
             if !nodes.contains(volume.node) {
                 if phase == "Bound" { row.status = "Stranded" }
             } else if problems[volume.node] == nil {
@@ -107,6 +123,7 @@ package struct VolumeListing: Sendable {
             }
             return row
         }
+        rows += otherClaims
         rows.sort { ($0.claim, $0.volume) < ($1.claim, $1.volume) }
         for node in keepers where problems[node] == nil {
             do { rows += try unclaimed(on: node) } catch {
@@ -116,6 +133,27 @@ package struct VolumeListing: Sendable {
             }
         }
         return (rows, problems.values.sorted())
+    }
+
+    /// Those without a local volume.
+    private var otherClaims: [Row] {
+        let local = Set(volumes.map(\.local.name))
+        return claims.map { CoreV1.PersistentVolumeClaim($0) }.filter {
+            !local.contains($0.spec.volumeName)
+        }.map { claim in
+            let name: String = "\(claim.metadata.namespace)/\(claim.metadata.name)"
+            return Row(
+                claim: name, volume: claim.spec.volumeName.ifPresent ?? "-", node: "-",
+                status: claim.status.phase.ifPresent ?? "Pending", lastBackup: nil,
+                noBackupReason: uncopied["claim \(name)"])
+        }
+    }
+
+    /// Lines that say why backups do not hold some of the rows' claims.
+    package static func notes(on rows: [Row]) -> [String] {
+        let reasons = rows.compactMap { row in row.noBackupReason.map { ("claim \(row.claim)", $0) }
+        }
+        return BackupHealth.notes(onUncopied: Dictionary(reasons) { first, _ in first })
     }
 
     private func unclaimed(on node: String) throws -> [Row] {

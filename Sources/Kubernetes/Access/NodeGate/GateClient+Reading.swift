@@ -57,6 +57,7 @@ extension GateClient {
         case .agent:
             if range == .key(TunnelParking.key(of: host)) { return .everything }
             if range == .prefix(Bytes("/martlet/settings/hosts".utf8)) { return .everything }
+            if range == PauseKeys.round(of: range.start).map(PauseKeys.range) { return .everything }
         case .network:
             // The pool's key shows nothing until there is a pool.
             if [.key(Self.gatewayDefinitionKey), .key(Self.poolKey)].contains(range) {

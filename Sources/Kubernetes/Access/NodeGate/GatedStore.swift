@@ -155,6 +155,9 @@ public final class GatedStore: Store {
 
     public func commit(_ request: CommitRequest, _ done: @escaping Completion<CommitResponse>) {
         guard let client else { return done(.failure(.permissionDenied)) }
+        if let (key, value) = PauseKeys.report(in: request, by: client) {
+            return PauseKeys.overwrite(key, with: value, in: store, done)
+        }
         gate.submit(GatedCommit(client: client, pipeline: gate.pipeline, request: request), done)
     }
 

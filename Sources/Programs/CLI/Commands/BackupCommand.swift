@@ -30,17 +30,31 @@ struct BackupCommand: ParsableCommand {
             discussion: """
                 The running server writes to its folder, and to the remote and the repository if \
                 the cluster has them. Exits with 1 if one of these gets no backup, and with 3 if \
-                a claim gets no good copy or damage remains.
+                a claim gets no good copy or damage remains. Progress goes to standard error.
                 """)
 
+        @Option(
+            help: ArgumentHelp(
+                "Stop waiting after this long. By default it waits until the backup has made no"
+                    + " progress for 30 minutes.", valueName: "time"))
+        var timeout: String?
         @OptionGroup var place: AnyDirectoryFlags
 
         func run() async throws {
+            let limit: UInt64? = timeout.flatMap(SnapshotOptions.seconds)
+            guard timeout == nil || limit != nil else {
+                throw ValidationError("--timeout is a time such as 30s or 5m")
+            }
             try await reportingErrors {
-                let (written, failures, problems) = try await onThread {
-                    try BackupAdministration(place.directory).takeNow()
+                let (written, failures, problems, notes) = try await onThread {
+                    var progress = ProgressBar()
+                    defer { progress.finish() }
+                    return try BackupAdministration(place.directory).takeNow(limitSeconds: limit) {
+                        progress.sayOrLog(ChangeText.printable($0))
+                    }
                 }
                 for location in written { say("wrote \(ChangeText.printable(location))") }
+                for note in notes { say("note: \(note)", to: 2) }
                 guard !failures.isEmpty || !problems.isEmpty else { return }
                 throw CommandError(
                     ChangeText.printable((failures + problems).joined(separator: "; ")),
@@ -90,6 +104,7 @@ struct BackupCommand: ParsableCommand {
                 try? BackupListing.noteSaved(file, in: place.directory)
                 print("saved \(report.summary) to \(file)")
                 for line in report.contents?.lines ?? [] { print(line) }
+                for skew in report.contents?.skews ?? [] { print("note: \(skew.text)") }
                 if let aside {
                     try? BackupListing.noteSaved(aside, in: place.directory)
                     print("note: the earlier file may hold more, and is now \(aside)")
@@ -215,6 +230,7 @@ struct BackupCommand: ParsableCommand {
                 print("\(file) is \(verdict): \(report.summary)")
                 let old: String = "note: release 0.3 made it, which did not list the claims"
                 for line in report.contents?.lines ?? [old] { print(line) }
+                for skew in report.contents?.skews ?? [] { print("note: \(skew.text)") }
                 noteOrigin(isOfCluster: clusterID == header.clusterID)
             }
         }

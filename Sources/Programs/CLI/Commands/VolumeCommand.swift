@@ -54,11 +54,11 @@ struct VolumeCommand: ParsableCommand {
     struct List: AsyncParsableCommand {
         static let configuration = CommandConfiguration(
             commandName: "list",
-            abstract: "List each local volume with its node, size and last good backup.",
+            abstract: "List each claim and local volume with its node, size and last good backup.",
             discussion: """
                 SIZE is what the volume takes on its disk. A volume is Stranded if its node was \
                 removed, and Lost if its directory is gone. A directory that no volume uses is \
-                Unclaimed.
+                Unclaimed. Notes on standard error say why a claim is not backed up.
                 """)
 
         @OptionGroup var place: AnyDirectoryFlags
@@ -84,12 +84,16 @@ struct VolumeCommand: ParsableCommand {
                         "claim": .string(row.claim), "status": .string(row.status),
                         "node": .string(row.node), "bytes": .known(row.bytes),
                         "lastBackup": .known(row.lastBackup), "volume": .string(row.volume),
+                        "noBackupReason": .known(row.noBackupReason),
                     ]
                 }
                 let warnings: [String] = problems.map { "no sizes from \($0)" }
                 output.print(
                     rows: [["CLAIM", "STATUS", "NODE", "SIZE", "LAST-BACKUP", "VOLUME"]] + cells,
                     items: items, warnings: warnings)
+                for note in VolumeListing.notes(on: rows) {
+                    say("note: \(ChangeText.printable(note))", to: 2)
+                }
                 for warning in warnings { say("warning: \(ChangeText.printable(warning))", to: 2) }
             }
         }

@@ -76,7 +76,7 @@ struct ControlPlane {
         let server = APIServer(store: store, cache: cache, options: options)
         api.withLock { $0 = server }
         let join: JoinService? = try await joinService(server)
-        let relay = VolumeTransfer.Relay(tunnels: server.tunnels)
+        let relay = VolumeTransfer.Relay(tunnels: server.tunnels, store: store)
         var services = PortServices()
         services.streams = relay.streams
         services.routes = [relay.route, RestoredVolumes.Offer(directory).route]

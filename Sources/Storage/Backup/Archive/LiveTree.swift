@@ -11,21 +11,7 @@ public final class LiveTree {
     /// What was read of the files whose ctime may miss a write, as any on tmpfs may.
     private var unsettled: [Inode: Hasher] = [:]
 
-    /// A number that changes with the tree, and whether nothing was written in the last seconds.
-    package static func survey(folder: String, name: String) throws -> (
-        fingerprint: Int, isIdle: Bool
-    ) {
-        let (walk, now) = (
-            try TreeWalk(folder: folder, name: name, readsAttributes: false), WallTime.now()
-        )
-        var isIdle = true
-        while let step = try walk.next() {
-            isIdle = isIdle && Descriptor.isOld(step.status, now: now)
-        }
-        return (walk.fingerprint, isIdle)
-    }
-
-    /// After the last entry: that of `survey`, for the tree as it was read.
+    /// After the last entry: that of `TreeSurvey`, for the tree as it was read.
     package var fingerprint: Int { walk.fingerprint }
 
     /// The tree is the entry `name` of the folder, and all paths begin with that name.

@@ -27,8 +27,10 @@ extension NodeAgent {
         let directory = runtime.host.pod(pod.uid)
         @Sendable func stop(_ container: RuntimeContainer) async {
             let spent = Int64(clamping: MonotonicTime.now().milliseconds(since: began) / 1_000)
-            await runtime.stopContainer(
-                container.id, graceMilliseconds: max(grace - spent, 2).secondsAsMilliseconds)
+            await PodPauses.process.entering(pod.object.namespace) {
+                await runtime.stopContainer(
+                    container.id, graceMilliseconds: max(grace - spent, 2).secondsAsMilliseconds)
+            }
         }
         let containers = pod.lifecycle.pod.all.flatMap { spec in
             running.filter { $0.name == spec.name }.map { (spec, $0) }

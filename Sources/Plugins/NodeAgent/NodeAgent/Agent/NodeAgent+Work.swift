@@ -40,12 +40,15 @@ extension NodeAgent {
                 uid, .hookFinished(container: container.name, id: id, hook: hook, failure: failure))
         case .stopContainer(let container, let id, let graceSeconds):
             await saveStopCause(of: container, id: id, in: pod)
-            await runtime.stopContainer(id, graceMilliseconds: graceSeconds.secondsAsMilliseconds)
+            await PodPauses.process.entering(pod.object.namespace) {
+                await runtime.stopContainer(
+                    id, graceMilliseconds: graceSeconds.secondsAsMilliseconds)
+            }
         case .probe(let container, let id, let kind, let probe):
             let check: Probe.Check = ProbeRunner.expanded(probe.check, container)
             let target: ProbeRunner.Target = await target(container, id: id, of: pod, check)
             let outcome: ProbeOutcome = await PodPauses.process.outlasting(
-                uid, failed: { !$0.succeeded },
+                pod.object.namespace, failed: { !$0.succeeded },
                 { await self.probes.run(check, on: target, seconds: probe.timeoutSeconds) })
             let result: String = outcome.succeeded ? "successful" : "failed"
             metrics.probed(
@@ -54,7 +57,9 @@ extension NodeAgent {
         case .resize(let size):
             var failure: String?
             do {
-                try await runtime.resize(pod.sized.json, to: size.applied(to: pod.object).json)
+                try await PodPauses.process.entering(pod.object.namespace) {
+                    try await runtime.resize(pod.sized.json, to: size.applied(to: pod.object).json)
+                }
             } catch {
                 failure = RuntimeError("Error", error).message
             }
@@ -211,7 +216,10 @@ extension NodeAgent {
             case .create: progress = .created(id: try await create(start, in: pod, isObsolete))
             case .record: try await recordStart(of: name, in: uid)
             case .run:
-                progress = .running(try await runtime.startContainer(start.id))
+                progress = try await PodPauses.process.entering(pod.object.namespace) {
+                    () async throws(RuntimeError) in
+                    .running(try await runtime.startContainer(start.id))
+                }
                 metrics.started(name, of: pod.object)
                 await unpin(name, of: uid)
             }
@@ -332,7 +340,9 @@ extension NodeAgent {
             }
             var target: ProbeRunner.Target = await self.target(container, id: id, of: pod, check)
             target.isHook = true
-            let outcome: ProbeOutcome = await self.probes.run(check, on: target, seconds: seconds)
+            let outcome: ProbeOutcome = await PodPauses.process.entering(pod.object.namespace) {
+                await self.probes.run(check, on: target, seconds: seconds)
+            }
             if outcome.succeeded, let text: String = outcome.warning {
                 let event = PodEvent("LifecycleHTTPFallback", text, isWarning: true)
                 self.events.record(event, pod: pod.object)

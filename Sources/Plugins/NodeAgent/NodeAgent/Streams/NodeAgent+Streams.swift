@@ -49,8 +49,10 @@ extension NodeAgent {
             if route[0] == "attach" {
                 return try await runtime.attach(to: container, streams: streams)
             }
-            return try await runtime.exec(
-                in: container, command: request.values("command"), streams: streams)
+            return try await PodPauses.process.entering(route[1]) {
+                try await runtime.exec(
+                    in: container, command: request.values("command"), streams: streams)
+            }
         }
     }
 

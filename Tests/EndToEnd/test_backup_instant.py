@@ -1,0 +1,154 @@
+"""A namespace is copied as of one instant across hosts, or the reports say that it was not."""
+
+import concurrent.futures
+import json
+import mmap
+import os
+import signal
+import unittest
+
+from cluster import wait_for
+from hosts import Lan
+from ledger import CLAIM, Ledger
+from test_host_runbooks import PREVIOUS
+from test_join import PROCESS
+
+SKEW = "the claims of namespace default were copied at different instants"
+
+
+class TwoHosts:
+    """Members 0 and 2 run on the agent a1, and member 1 on the server s1."""
+
+    older = None
+
+    @classmethod
+    def setUpClass(cls):
+        lan = Lan()
+        cls.addClassCleanup(lan.close)
+        cls.s1, cls.a1 = lan.add("s1"), lan.add("a1")
+        if cls.older:
+            getattr(cls, cls.older).install(PREVIOUS)
+        cls.s1.start("server", "--cluster-init", *PROCESS).ready()
+        cls.a1.join("agent", cls.s1, *PROCESS).ready()
+        cls.ledger = Ledger(cls.s1, [cls.a1, cls.s1, cls.a1])
+        cls.addClassCleanup(cls.ledger.close)
+
+    def martlet(self, words, **options):
+        return self.s1.run("martlet", *words.split(), timeout=180, **options)
+
+    def save(self, file="file", **options):
+        return self.martlet(f"backup save {file} --with-volumes", **options)
+
+
+class InstantTests(TwoHosts, unittest.TestCase):
+    def annotate(self, pod, node, key, value):
+        """Returns once the pod's agent knows, and takes the annotation back after the test."""
+        key = "martlet.io/backup-" + key
+
+        def change(word, is_set):
+            self.s1.kubectl("annotate", "pod", pod, word)
+            wait_for("the agent to know", lambda: is_set == (f'"{key}"' in self.s1.kubectl(
+                "get", "--raw", f"/api/v1/nodes/{node}/proxy/pods").out))
+        change(f"{key}={value}", True)
+        self.addCleanup(change, key + "-", False)
+
+    def volume(self, machine, claim):
+        return machine.data / "node/storage" / self.s1.get("pvc", claim)["spec"]["volumeName"]
+
+    def test_1_claims_without_a_backup_are_named(self):
+        self.s1.create("PersistentVolume", "nfs", {
+            "capacity": {"storage": "1Gi"}, "accessModes": CLAIM["accessModes"],
+            "nfs": {"server": self.a1.address, "path": "/"}})
+        self.s1.create("PersistentVolumeClaim", "shared",
+                       {**CLAIM, "storageClassName": "", "volumeName": "nfs"})
+        self.s1.create("PersistentVolumeClaim", "cache", CLAIM)
+        self.s1.kubectl("annotate", "pvc/cache", "martlet.io/backup-exclude=true")
+        listed = self.martlet("volume list")
+        self.assertRegex(listed.out, r"default/shared +\w+ +- +- +none +nfs")
+        for text in listed.err, self.martlet("status", check=False).out:
+            self.assertIn("not backed up: claim default/shared (only the volumes of local", text)
+            self.assertIn("default/member-2 (scheduled backups hold no volumes", text)
+            self.assertIn("excluded: claim default/cache", text)
+        self.assertIn("claim default/cache: excluded", self.save().out)
+        items = json.loads(self.martlet("volume list -o json").out)["items"]
+        self.assertEqual([item["claim"] for item in items if item.get("noBackupReason")],
+                         ["default/cache", "default/shared"])
+        self.s1.kubectl("delete", "pvc/cache", "pvc/shared", "pv/nfs")
+
+    def test_2_two_backups_at_once_each_show_one_instant(self):
+        with concurrent.futures.ThreadPoolExecutor() as pool:
+            for done in pool.map(self.save, ["one", "two"]):
+                self.assertNotIn(SKEW, done.out)
+        for file in "one", "two":
+            self.ledger.require_one_instant(file)
+
+    def test_3_a_failed_command_spoils_only_its_own_pod(self):
+        self.annotate("member-0", "a1", "before", "exit 7")
+        out = self.save(check=False).out
+        self.assertEqual(out.count("exited with 7"), 1, out)
+        self.assertNotIn(SKEW, out)
+
+    def test_4_without_a_common_instant_the_other_pods_keep_their_copies(self):
+        self.annotate("member-0", "a1", "pause", "1ms")
+        out = self.save(check=False).out
+        self.assertRegex(out, "member-0 on a1: changed.*\n.*s1: saved: as of.*\n.*a1: saved: as of")
+        for text in out, self.martlet("status", check=False).out:
+            self.assertIn(SKEW + " (a pause of 1 ms was too short)", text)
+
+    def test_5_a_mapping_outside_the_pods_makes_the_copy_not_good(self):
+        with (open(self.volume(self.s1, "member-1") / "pages", "r+b") as file,
+              mmap.mmap(file.fileno(), 1)):
+            done = self.save(check=False)
+        self.assertEqual(done.code, 3)
+        self.assertRegex(done.out, f"member-1 .*could not be paused: process {os.getpid()} maps")
+
+    def test_6_an_agent_that_dies_costs_the_other_host_nothing(self):
+        self.annotate("member-0", "a1", "before",
+                      "mkdir /data/waits || exit 0; until [ -e /data/go ]; do sleep 0.1; done")
+        volume = self.volume(self.a1, "member-0")
+        with concurrent.futures.ThreadPoolExecutor() as pool:
+            saving = pool.submit(self.save, check=False)
+            wait_for("the command", (volume / "waits").exists)
+            self.ledger.await_writes()
+            os.kill(int((self.a1.data / "agent.pid").read_text()), signal.SIGKILL)
+            out = saving.result().out
+        (volume / "go").touch()
+        self.assertIn("member-1 on s1: saved: as of one instant", out)
+        self.assertRegex(out, f"{SKEW}|member-0 on a1: missing")
+        self.ledger.await_writes()
+
+    def test_7_backup_now_shows_progress_and_stops_waiting(self):
+        self.annotate("member-1", "s1", "timeout", "5m")
+        self.annotate("member-1", "s1", "before", "until [ -e /data/go ]; do sleep 0.1; done")
+        self.martlet("config set backup-volumes true")
+        waiting = "waiting for the nodes to copy their volumes"
+
+        def late():
+            done = self.martlet("backup now --timeout 7s", check=False)
+            return done.err.count(waiting) == 2 and done
+        done = wait_for("a backup that hangs", late)
+        self.assertEqual(done.code, 1)
+        self.assertIn(f"the backup is not finished after 7 s ({waiting}", done.err)
+        (self.volume(self.s1, "member-1") / "go").touch()
+        self.ledger.require_one_instant(self.martlet("backup now").out.split()[1])
+
+
+@unittest.skipUnless(PREVIOUS, "MARTLET_TEST_PREVIOUS names an earlier martlet")
+class MixedReleaseAgentTests(TwoHosts, unittest.TestCase):
+    older = "a1"
+
+    def test_every_pod_gets_a_copy_and_the_old_agent_is_named(self):
+        out = self.save().out
+        self.assertEqual(out.count("saved: as of one instant"), 3, out)
+        self.assertIn(SKEW + " (node a1: its agent is older than 0.7)", out)
+        self.assertTrue(all(self.ledger.saved_counts("file")))
+
+
+@unittest.skipUnless(PREVIOUS, "MARTLET_TEST_PREVIOUS names an earlier martlet")
+class MixedReleaseServerTests(TwoHosts, unittest.TestCase):
+    older = "s1"
+
+    def test_every_pod_gets_a_copy(self):
+        out = self.save("file --consistent").out
+        self.assertEqual(out.count("saved: as of one instant"), 3, out)
+        self.assertTrue(all(self.ledger.saved_counts("file")))
