@@ -71,7 +71,7 @@ class InUse:
                        "--with-volumes"]
 
     @classmethod
-    def start(cls, name, command, mounts):
+    def start(cls, name, command, mounts, host_paths=()):
         """Returns the directories of the pod's claims."""
         claims = [{"apiVersion": "v1", "kind": "PersistentVolumeClaim", "spec": CLAIM,
                    "metadata": {"name": claim}} for claim in mounts]
@@ -81,6 +81,10 @@ class InUse:
                         for claim in mounts],
             "containers": [{"name": "main", "image": BUSYBOX, "command": command, "volumeMounts": [
                 {"name": claim, "mountPath": path} for claim, path in mounts.items()]}]}}
+        for path in host_paths:
+            pod["spec"]["volumes"].append({"name": path, "hostPath": {"path": "/" + path}})
+            pod["spec"]["containers"][0]["volumeMounts"].append(
+                {"name": path, "mountPath": "/" + path, "readOnly": True})
         wait_for("the service account", lambda: cls.cluster.get_json("serviceaccount", "default"))
         cls.cluster.kubectl("create", "--validate=false", "-f", "-", input=json.dumps(
             {"apiVersion": "v1", "kind": "List", "items": [*claims, pod]}))
@@ -143,6 +147,20 @@ class ContainerdTests(InUse, unittest.TestCase):
         require_containerd()
         super().setUpClass()
 
+    def test_3_exec_waits_for_a_pause_that_includes_a_mapping_writer(self):
+        self.start("wal", ["/usr/bin/python3", "-c", BANK, "wal"], {"wal": "/bank"},
+                   host_paths=[name for name in ("usr", "lib", "lib64")
+                               if os.path.exists("/" + name)])
+        wait_for("accounts", lambda: self.cluster.kubectl("logs", "wal").out)
+        journal, log = self.data / "node-1/backup-paused", self.folder / "log"
+        # The last pass looks at every file, so these keep the pause open for the exec.
+        for number in range(5000):
+            (self.a / f"file-{number}").touch()
+        with open(log, "w") as out, subprocess.Popen(self.command, stdout=out) as save:
+            wait_for("a pause", lambda: journal.exists() or save.poll() is not None, every=0)
+            self.assertEqual(self.cluster.kubectl("exec", "counter", "--", "echo").out, "\n")
+        self.assertEqual(log.read_text().count("saved: as of one instant"), 3, log.read_text())
+
 
 class ProcessTests(InUse, unittest.TestCase):
     runtime = "process"
@@ -202,9 +220,11 @@ class ProcessTests(InUse, unittest.TestCase):
         for volume in volumes:
             (volume / "word").write_text("later")
         (volumes[0] / "large").write_bytes(bytes(1 << 20))
+        run(["fallocate", "--length=8M", str(volumes[1] / "preallocated")])
         out = run([MARTLET, "backup", "restore", str(self.file), "--claim=default/c", "--yes",
                    "--claim=default/d", f"--data-dir={self.data}"]).out
         self.assertIn("warning: the copy of claim default/c is much smaller", out)
+        self.assertNotIn("default/d is much smaller", out)
         self.assertEqual(out.count("takes this back"), 1)
         self.assertEqual(wait_for("the pod", lambda: self.cluster.kubectl(
             "exec", "idle", "--", "cat", "/c/word", "/d/word", "/e/word").out), "savedsavedlater")

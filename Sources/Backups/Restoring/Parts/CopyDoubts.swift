@@ -33,8 +33,8 @@ struct CopyDoubts {
         let smaller = "the copy of \(one.subject) is much smaller than"
         for (contents, made) in samples where lines.isEmpty {
             guard
-                let bytes = contents.records.first(where: { $0.subject == one.subject })?.outcome
-                    .bytes, one.copy.isMuchSmaller(than: bytes)
+                let earlier = contents.records.first(where: { $0.subject == one.subject })?.outcome,
+                let bytes = earlier.bytes, one.copy.record.outcome.isMuchSmaller(than: earlier)
             else { continue }
             lines.append(
                 "\(smaller) an earlier one of \(byteText(bytes)), which --to-time"
@@ -42,9 +42,9 @@ struct CopyDoubts {
             )
         }
         guard workflow.newName == nil else { return lines }
-        // Small files take up to twice as much on a disk as in an archive.
+        // An agent of release 0.6 tells the room on its disk, where small files take twice as much.
         if let volume = try? presentVolume(of: one.claim),
-            let bytes = try? NodeVolumes(directory: workflow.directory).measure(volume)?.bytes,
+            let bytes = try? NodeVolumes(directory: workflow.directory).dataBytes(of: volume),
             one.copy.isMuchSmaller(than: bytes / 2)
         {
             lines.append("\(smaller) the \(byteText(bytes)) that it replaces")
