@@ -65,6 +65,7 @@ class DivergenceTests(unittest.TestCase):
         wait_for("the leader's snapshot", lambda: "is served again" in self.log(3))
         self.assertIn("at most replicas", self.log(3))
         self.assertFalse(os.path.exists(self.cluster.directory + "/replica-3/diverged"))
+        self.assertTrue(os.path.exists(self.cluster.directory + "/replica-3/keyspace.damaged"))
         wait_for("the right value", lambda: self.get(3, "/odd").out.strip() == "right")
         self.cluster.stop()
         hashes = {run([DUMP, path, "hash", "--json"]).out

@@ -1,5 +1,6 @@
 import Basics
 import Disks
+import Glibc
 public import Keyspace
 
 /// The keyspace of a directory, changed as a whole.
@@ -20,7 +21,7 @@ extension ReplicaDirectory {
     }
 
     /// Puts the keyspace of a snapshot file in the place of what is there; it is prepared, or made
-    /// now.
+    /// now. A diverged keyspace is kept in `damagedKeyspace` if there is room.
     public func replaceKeyspace(
         bySnapshot file: String, _ identity: ReplicaIdentity, options: Keyspace.Options
     ) throws(ReplicaFailure) -> Keyspace {
@@ -28,6 +29,10 @@ extension ReplicaDirectory {
             let prepared = keyspacePrepared(index: try SnapshotFile.header(file).index)
             if !FileSystem.exists(prepared) {
                 try SnapshotFile.restore(file, into: prepared, options: options)
+            }
+            if FileSystem.exists(diverged), FileSystem.exists(keyspace), hasRoomForTwo {
+                try FileSystem.removeTree(damagedKeyspace)
+                try FileSystem.rename(keyspace, damagedKeyspace)
             }
             try FileSystem.removeTree(keyspace)
             try FileSystem.rename(prepared, keyspace)
@@ -40,6 +45,15 @@ extension ReplicaDirectory {
         } catch {
             throw ReplicaFailure(wrapping: error)
         }
+    }
+
+    /// Whether a second keyspace file would leave room for a snapshot of it.
+    var hasRoomForTwo: Bool {
+        var status = stat()
+        guard unsafe stat(keyspace + "/" + Keyspace.fileName, &status) == 0,
+            let disk = try? DiskSpace(at: path)
+        else { return true }
+        return disk.freeBytes / 512 / 2 > status.st_blocks
     }
 
     /// After an orderly end: the next start trusts the keyspace file.

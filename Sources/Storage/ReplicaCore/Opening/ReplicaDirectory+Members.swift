@@ -6,7 +6,7 @@ extension ReplicaDirectory {
         try write(members.encoded(), to: founders)
     }
 
-    func readFounders() throws(ReplicaFailure) -> ClusterMembers {
+    package func readFounders() throws(ReplicaFailure) -> ClusterMembers {
         guard let members = try readMembers(founders) else {
             throw ReplicaFailure(.corrupt, "\(founders) is missing")
         }

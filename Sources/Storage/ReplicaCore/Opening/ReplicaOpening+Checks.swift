@@ -25,7 +25,7 @@ extension ReplicaOpening {
     /// Whether the state is known to be another than the cluster's.
     func noteOfDivergence() throws(ReplicaFailure) -> Bool {
         guard let text = try FileSystem.read(directory.diverged) else { return false }
-        settings.notice(
+        noteRepair(
             String(decoding: text.prefix { $0 != 10 }, as: UTF8.self)
                 + ": restoring from the leader's snapshot")
         return true

@@ -1,6 +1,4 @@
 import Basics
-import Disks
-import Glibc
 import Keyspace
 import Raft
 import WriteAheadLog
@@ -43,13 +41,14 @@ extension ReplicaOpening {
             if FileSystem.exists(keyspaceFile) {
                 try retire(damage: damage, isMarked: word != nil, isReplaceable)
             }
+            onStep(.rebuiltKeyspace)
             return try rebuild(damage: damage)
         } catch {
             throw ReplicaFailure(wrapping: error)
         }
     }
 
-    private var keyspaceFile: String { directory.keyspace + "/" + Keyspace.fileName }
+    var keyspaceFile: String { directory.keyspace + "/" + Keyspace.fileName }
 
     /// A file in doubt is used only if it is whole and nothing can replace it.
     private func openIfWhole(
@@ -89,32 +88,24 @@ extension ReplicaOpening {
         // What a rebuild left must not displace the file that it was to replace.
         if !isMarked, FileSystem.exists(directory.damagedKeyspace) { return }
         let problem: String = damage.map { "is damaged (\($0))" } ?? "cannot be used with this log"
-        if damage == nil || !hasRoomForTwo, try isReplaceable() {
+        if damage == nil || !directory.hasRoomForTwo, try isReplaceable() {
             guard damage != nil else { return }
-            return settings.notice(
+            return noteRepair(
                 "the keyspace file \(problem); it is removed to make room, and rebuilt from"
                     + " snapshot and log")
         }
         try FileSystem.removeTree(directory.damagedKeyspace)
         try FileSystem.rename(directory.keyspace, directory.damagedKeyspace)
         try FileSystem.syncDirectory(directory.path)
-        settings.notice(
+        noteRepair(
             "the keyspace file \(problem); it is kept in \(directory.damagedKeyspace), and rebuilt"
                 + " from snapshot and log")
-    }
-
-    /// Whether a second keyspace file would leave room for a snapshot of it.
-    private var hasRoomForTwo: Bool {
-        var status = stat()
-        guard unsafe stat(keyspaceFile, &status) == 0, let disk = try? DiskSpace(at: directory.path)
-        else { return true }
-        return disk.freeBytes / 512 / 2 > status.st_blocks
     }
 
     /// Whether an intact snapshot, or the founders, and an intact log hold all that the file held.
     ///
     /// - Parameter applied: nil if the file does not say.
-    private func canRebuild(through applied: UInt64?) throws -> Bool {
+    func canRebuild(through applied: UInt64?) throws -> Bool {
         for index in try directory.snapshotIndexes().reversed() {
             let header: SnapshotHeader
             do throws(KeyspaceError) {

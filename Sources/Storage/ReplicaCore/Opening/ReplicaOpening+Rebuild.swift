@@ -56,7 +56,7 @@ extension ReplicaOpening {
                 "the keyspace cannot be rebuilt: the log in \(directory.log) begins after entry"
                     + " \(recovered.previousIndex), and no snapshot file reaches it")
             guard hasPeers else { throw failure }
-            settings.notice("\(failure): rebuilding from the other replicas")
+            noteRepair("\(failure): rebuilding from the other replicas")
             try log.restart(behind: 0, term: 0, &recovered)
         }
         return (log, recovered, try openKeyspace())
@@ -97,7 +97,7 @@ extension ReplicaOpening {
         } catch {
             // Not one of an unknown format: a newer build wrote it, and can go on from it.
             guard [.badSnapshot, .foreignFormat, .corrupt].contains(error.code) else { throw error }
-            settings.notice("\(file) is skipped: \(error)")
+            noteRepair("\(file) is skipped: \(error)")
             return false
         }
     }

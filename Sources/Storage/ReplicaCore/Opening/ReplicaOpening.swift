@@ -31,6 +31,7 @@ public struct OpenedReplica {
 public struct ReplicaOpening {
     let settings: ReplicaSettings
     let directory: ReplicaDirectory
+    var onStep: (Step) -> Void = { _ in }
 
     public init(_ settings: ReplicaSettings) {
         self.settings = settings
@@ -100,7 +101,7 @@ public struct ReplicaOpening {
                             + " \(directory.path) and have the replica rebuilt:"
                             + " martlet store member replace")
                 }
-                settings.notice("\(failure): catching up from the other replicas")
+                noteRepair("\(failure): catching up from the other replicas")
                 try log.restart(behind: applied, term: keyspace.appliedTerm, &recovered)
             }
             guard applied >= recovered.previousIndex else {
@@ -122,7 +123,7 @@ public struct ReplicaOpening {
         try log.mark(SnapshotMark(index: saved.index, term: saved.term, isInstalled: true))
         try log.sync()
         log.close()
-        settings.notice(
+        noteRepair(
             "the log in \(directory.log) ends at entry \(last), before the keyspace, as in a copy"
                 + " of a running replica: going on from the keyspace's entry \(saved.index)")
         return try openLog(applied: saved.index, saved.term, hasPeers: false)
@@ -175,7 +176,7 @@ public struct ReplicaOpening {
                 "\(recovered.cutBytes) bytes of a torn write were truncated from the log")
         }
         if let damage = recovered.damage {
-            settings.notice(
+            noteRepair(
                 recovered.lost == nil
                     ? "\(damage.error); no data is missing"
                     : "\(damage.error); the log goes on behind entry"
