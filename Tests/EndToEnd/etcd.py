@@ -8,7 +8,7 @@ import subprocess
 import tempfile
 
 from certificates import Maker
-from cluster import ETCDCTL, free_ports, run, wait_for
+from cluster import ETCDCTL, MARTLET, free_ports, run, wait_for
 
 WHEEL = pathlib.Path(os.environ.get("MARTLET_TEST_ETCD_FOLDER", "/usr/bin"))
 # Of Debian; its etcdctl restores too.
@@ -36,6 +36,12 @@ class Etcd:
         authority = maker.authority("ca")
         for name in ("server", "client"):
             maker.issue(name, authority, address=self.host)
+
+    def use_martlet(self):
+        """From now on, Martlet runs with these flags in the place of etcd."""
+        self.program = self.path("martlet-server")
+        pathlib.Path(self.program).write_text(f'#!/bin/sh\nexec "{MARTLET}" server "$@"\n')
+        os.chmod(self.program, 0o755)
 
     def path(self, name):
         return os.path.join(self.scratch, name)

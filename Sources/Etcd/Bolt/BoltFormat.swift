@@ -6,6 +6,8 @@ enum BoltFormat {
     static let magic: UInt32 = 0xED0C_DAED
     static let version: UInt32 = 2
     static let pageBytes = 4096
+    /// Where a meta page can be: the first at 0, and the second one page on, for each page size.
+    static let metaOffsets: [Int] = [0, 4096, 8192, 16384, 65536]
     /// Page id, flags, count of elements, pages that follow and belong to it.
     static let pageHeaderBytes = 16
     /// Of an element of a leaf (flags, position, lengths of key and value) and of a branch

@@ -20,7 +20,7 @@ public final class BoltReader {
         }
         // The second copy stands one page on; its size is known from either.
         var best: Meta?
-        for offset in [0, 4096, 8192, 16384, 65536] {
+        for offset in BoltFormat.metaOffsets {
             guard let meta = try Meta(file, at: offset, fileBytes) else { continue }
             if meta.transaction >= best?.transaction ?? 0 { best = meta }
         }
@@ -36,7 +36,7 @@ public final class BoltReader {
     /// The number of the commit that is read.
     let transaction: UInt64
 
-    private struct Meta {
+    struct Meta {
         var pageBytes: Int
         var root: UInt64
         var pageEnd: UInt64

@@ -15,16 +15,17 @@ package struct DatabaseStatus {
     /// Checks the whole file; nil for another kind of file. The error has exit code 1 for damage,
     /// and 2 for what cannot be read.
     package static func read(_ path: String) throws(CommandError) -> DatabaseStatus? {
-        guard (try? Place(path))?.kind == .etcdDatabase else { return nil }
+        guard let place = try? Place(path), place.kind == .etcdDatabase else { return nil }
+        defer { withExtendedLifetime(place) {} }
         do { try EtcdFile.requireStopped(path) } catch {
             throw CommandError("no snapshot can be read: \(error)", exitCode: 2)
         }
         do {
-            return try DatabaseStatus(EtcdFile(path))
+            return try DatabaseStatus(EtcdFile(place.file))
         } catch let error as TemporaryFolder.Unusable {
             throw CommandError("no snapshot can be read: \(error)", exitCode: 2)
         } catch {
-            throw CommandError("the snapshot is damaged: \(error)", exitCode: 1)
+            throw CommandError("the snapshot is damaged: \(place.text(of: error))", exitCode: 1)
         }
     }
 

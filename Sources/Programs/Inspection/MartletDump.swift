@@ -26,7 +26,7 @@ package struct DumpCommand: ParsableCommand {
               pages            the pages of the database file, by table
               hash             a hash of the state at --revision
               export [PREFIX]  a JSON document per key, with etcd's field names
-              verify           every checksum; exit code 0: clean, 1: damage, 2: unreadable
+              verify           checksums and a trial start; exit 1: damage, 2: unreadable
               repair NEW-DIR   salvage intact data into a new folder; requires --yes
             """)
 

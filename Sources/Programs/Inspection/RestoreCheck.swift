@@ -11,6 +11,9 @@ package enum RestoreCheck {
         do { place = try Place(path) } catch {
             throw CommandError("no snapshot can be read: \(error)", exitCode: 2)
         }
+        guard place.decompressed == nil else {
+            throw CommandError("\(path) is compressed; unpack it for a restore", exitCode: 2)
+        }
         if identity != nil, !place.needsIdentity {
             throw CommandError("--backup-identity: \(path) is not encrypted", exitCode: 2)
         }
@@ -20,6 +23,7 @@ package enum RestoreCheck {
         if place.kind == .snapshot { return nil }
         var report = VerifyReport(place, identity: identity, to: Output(isJSON: false) { _ in })
         if place.kind == .etcdDatabase { report.checksHash = needsHash }
+        report.triesStart = false
         let code: Int32 = report.run()
         let problems: String = report.problems.joined(separator: "; ")
         if code == 1 { throw CommandError("the snapshot is damaged: \(problems)", exitCode: 1) }

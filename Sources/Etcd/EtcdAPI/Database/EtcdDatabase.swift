@@ -85,7 +85,7 @@ public enum EtcdDatabase {
     }
 
     /// 32 bytes behind whole pages, by which etcd's tools know a file of `snapshot save`.
-    private static func appendHash(_ path: String) throws(StoreError) {
+    package static func appendHash(_ path: String) throws(StoreError) {
         let descriptor = unsafe open(path, O_RDWR | O_APPEND | O_CLOEXEC)
         guard descriptor >= 0 else { throw StoreError(.corrupt, "cannot open \(path) again") }
         defer { close(descriptor) }

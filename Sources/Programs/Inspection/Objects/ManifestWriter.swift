@@ -20,7 +20,10 @@ struct ManifestWriter {
     private(set) var hidden: Int = 0
     private(set) var unreadable: Int = 0
 
-    mutating func write(_ found: KeyValue, _ content: Content) {
+    mutating func write(_ found: KeyValue, _ content: Content, mayBeStale: Bool) {
+        if mayBeStale, format == .json {
+            Output.complain("martlet-dump: \(found.key.readable) may be stale")
+        }
         if values.hides(found.value, at: found.key) {
             hidden += 1
             guard format == .yaml else { return }
@@ -30,7 +33,8 @@ struct ManifestWriter {
             output.write(lines: name + lines, indent: "# ")
         } else if let manifest = content.object.map(Manifest.of) {
             guard format == .yaml else { return items.append(manifest) }
-            output.write(lines: ["---"] + YAML.lines(manifest))
+            let head: [String] = mayBeStale ? ["---", "# may be stale"] : ["---"]
+            output.write(lines: head + YAML.lines(manifest))
         } else {
             unreadable += 1
             let why: String = if case .hidden(let why) = content { why } else { "it is no object" }

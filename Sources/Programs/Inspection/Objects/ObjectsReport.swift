@@ -30,20 +30,23 @@ struct ObjectsReport {
             try each(type, isOne: isOne(of: chosen)) { [self] namespace, name, found in
                 guard shown < limit else { return }
                 shown += 1
+                let isStale: Bool = source.mayBeStale(found.key, revision: revision)
                 guard format != nil || output.isJSON else {
-                    let size: String = Output.size(Int64(found.value.count))
+                    let size: String =
+                        Output.size(Int64(found.value.count)) + (isStale ? Output.staleMark : "")
                     return rows.append(
                         [namespace, "\(type.label)/\(name)", "\(found.modRevision)", size])
                 }
                 let content = values.shown(found.value, at: found.key, revision: found.modRevision)
                 if format == nil {
-                    output.write(content.added(to: ObjectReport.json(found)).bytes())
+                    let json: JSON = ObjectReport.json(found).marked(mayBeStale: isStale)
+                    output.write(content.added(to: json).bytes())
                 } else if !isNamed, let kind = type.builtIn, let json = content.object,
                     Manifest.isGenerated(json, kind: kind)
                 {
                     (shown, generated) = (shown - 1, generated + 1)
                 } else {
-                    manifests?.write(found, content)
+                    manifests?.write(found, content, mayBeStale: isStale)
                 }
             }
         }

@@ -84,7 +84,7 @@ extension Place {
 
     var canBeSalvaged: Bool { [.replica, .keyspace, .snapshot, .backup].contains(kind) }
 
-    /// The text of an error about a backup, which may have been decrypted.
+    /// The text of an error about a file that may have been decrypted or decompressed.
     func text(of error: any Error) -> String { "\(error)".replacing(file, with: path) }
 
     private var snapshotName: String { "the snapshot in \(path)" }

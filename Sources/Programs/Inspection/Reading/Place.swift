@@ -1,7 +1,7 @@
 import Backup
 import Basics
+import Bolt
 import Destinations
-import EtcdAPI
 import Glibc
 import Host
 import Keyspace
@@ -23,6 +23,8 @@ struct Place {
     /// All replicas, if PATH is a data directory. The place is the one that has applied most.
     private(set) var replicas: [String] = []
     private(set) var isEncrypted: Bool = false
+    /// Of a compressed database of etcd. It is `file` then.
+    private(set) var decompressed: Decompressed?
     /// Whether another process has the keyspace open.
     private(set) var isLive: Bool = false
 
@@ -44,6 +46,9 @@ struct Place {
     }
 
     var isOfEtcd: Bool { kind == .etcdDatabase || kind == .etcdDirectory }
+
+    /// What messages call `file`.
+    var fileName: String { decompressed == nil ? file : path }
 
     /// Where the keyspace of a replica is.
     var keyspacePath: String { kind == .replica ? path + "/keyspace" : path }
@@ -68,6 +73,9 @@ struct Place {
 
     /// Calls `body` with a place that can be read. The plain copy of a backup never has a name.
     func decrypted<Value>(with identity: String?, _ body: (Place) throws -> Value) throws -> Value {
+        if decompressed != nil {
+            do { return try body(self) } catch { throw DumpError(text(of: error)) }
+        }
         guard isEncrypted else { return try body(self) }
         guard let identity else {
             throw DumpError("\(path) is encrypted; pass --backup-identity FILE")
@@ -91,12 +99,20 @@ struct Place {
             kind = .snapshot
         } else if magic == [0xde, 0xc0, 0xef, 0xbe] || path.hasSuffix(Keyspace.fileName) {
             kind = .keyspace
-        } else if magic == [0xed, 0xda, 0x0c, 0xed] || EtcdDatabase.isDatabase(path) {
+        } else if magic == [0xed, 0xda, 0x0c, 0xed] {
             kind = .etcdDatabase
         } else if beginning.starts(with: "MRTLARCH".utf8) {
             throw DumpError("\(path) is a log archive; give it back its name, FIRST-LAST.entries")
         } else if path.hasSuffix(".wal") {
             throw DumpError("\(path) is one file of a log; name the folder above the log's")
+        } else if let content = try Decompressed(path, beginning: beginning) {
+            guard (try? BoltPages(content.file.path)) != nil else {
+                let other: String = "it is compressed, and is no snapshot of etcd; unpack it first"
+                throw DumpError("\(path): \(content.fault ?? other)")
+            }
+            (kind, file, decompressed) = (.etcdDatabase, content.file.path, content)
+        } else if (try? BoltPages(path)) != nil {
+            kind = .etcdDatabase
         }
     }
 
@@ -130,6 +146,7 @@ struct Place {
 
     private static func isReplica(_ path: String) -> Bool {
         Files.exists(path + "/keyspace") || Files.exists(path + "/log")
+            || Files.exists(path + "/member") && !Files.isDirectory(path + "/member")
     }
 
     /// One that does not open counts as the oldest.

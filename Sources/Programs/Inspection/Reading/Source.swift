@@ -15,7 +15,9 @@ final class Source {
     let place: Place
     /// Of a snapshot file or a backup.
     let snapshot: SnapshotHeader?
-    let etcd: EtcdFile?
+    /// Of a damaged database of etcd. Keys and their history are read from it.
+    private(set) var rescue: EtcdRescue?
+    private var repaired: UnnamedFile?
     /// The revision up to which a folder's archives are replayed; 0 for all.
     private let goal: Int64
     /// Damage was met, and only what is intact is shown.
@@ -35,29 +37,51 @@ final class Source {
             throw DumpError("\(place.path) is a folder of backups; name one, such as \(last)")
         }
         snapshot = [.snapshot, .backup].contains(place.kind) ? try place.search().header : nil
-        if place.isOfEtcd { try EtcdFile.requireStopped(place.file) }
-        etcd = place.isOfEtcd ? try EtcdFile(place.file) : nil
-        if let etcd { try check(etcd) }
+        guard place.isOfEtcd else { return }
+        try EtcdFile.requireStopped(place.file)
+        if let found = try place.rescueIfDamaged() { use(found) }
+        place.noteEtcdWrites(
+            after: try rescue?.root.appliedIndex ?? EtcdFile(place.file).applied().index)
     }
 
-    /// Says if the hash is wrong, or if the database may lack writes that etcd has acknowledged.
-    private func check(_ etcd: EtcdFile) throws {
-        do { if etcd.hasHash { try EtcdDatabase.checkHash(etcd.path) } } catch {
-            isDamaged = true
-            Output.complain("martlet-dump: \(error); what is shown may be wrong")
+    private func use(_ found: EtcdRescue) {
+        (rescue, isDamaged) = (found, true)
+        EtcdRescueReport(rescue: found, place: place).complain()
+    }
+
+    /// etcd's database or, if that is damaged, what `repair` would make of it.
+    func etcd() throws -> EtcdFile? {
+        guard place.isOfEtcd else { return nil }
+        if let rescue, repaired == nil {
+            repaired = try UnnamedFile { try rescue.writeSnapshot(to: $0, keepsAlarms: true) }
         }
-        guard place.kind == .etcdDirectory else { return }
-        let applied: UInt64 = try etcd.applied().index
-        guard let log = try? EtcdEntries(folder: place.etcdLogPath, filesMax: 2) else {
-            return Output.complain(
-                "martlet-dump: \(path) has no log; the last writes may be missing")
+        return try EtcdFile(repaired?.path ?? place.file)
+    }
+
+    /// Nil unless etcd's database is damaged. Some damage shows only when it is unpacked.
+    private func rescued(at revision: Int64 = 0) throws -> EtcdRescue? {
+        if place.isOfEtcd, rescue == nil {
+            do { _ = try keyspace() } catch let error as EtcdDatabaseError {
+                let found = try EtcdRescue(place, fault: nil)
+                if found.damage.isEmpty { throw error }
+                use(found)
+            }
         }
-        guard
-            let later = log.entries.first(where: { $0.index > applied && Described($0).isWrite })
-        else { return }
-        Output.complain(
-            "martlet-dump: the database in \(path) may lack the last writes; the action"
-                + " `log --index \(later.index)..` shows them")
+        guard let history = rescue?.history, revision > 0 else { return rescue }
+        let oldest: Int64 = history.evidence.compactRevision
+        if revision < oldest { throw refusal(of: revision, .compacted(at: oldest)) }
+        if revision > history.revision { throw refusal(of: revision, .futureRevision) }
+        return rescue
+    }
+
+    /// Whether damage to etcd's database may hide another state of a key at this revision.
+    func mayBeStale(_ key: Bytes, revision: Int64) -> Bool {
+        guard let history = rescue?.history else { return false }
+        // At the newest known revision, the reader means the end of the history.
+        let limit: Int64 = revision == history.revision ? 0 : revision
+        return history.newest(in: .key(key), at: limit).contains {
+            history.mayBeStale($0, at: limit)
+        }
     }
 
     var path: String { place.path }
@@ -65,8 +89,9 @@ final class Source {
     // MARK: The keyspace
 
     func summary() throws -> KeyspaceInspector.Summary {
+        _ = try rescued()
         var summary = try read { keyspace in try keyspace.summary() }
-        if let applied = try etcd?.applied() {
+        if let applied = try etcd()?.applied() {
             (summary.state.appliedIndex, summary.state.appliedTerm) = applied
         }
         return summary
@@ -77,7 +102,7 @@ final class Source {
     }
 
     func users() throws -> AuthState {
-        if let etcd { return try EtcdDatabase.users(etcd.path) ?? AuthState() }
+        if let etcd = try etcd() { return try EtcdDatabase.users(etcd.path) ?? AuthState() }
         let blob: Bytes = try header().auth
         return blob.isEmpty ? AuthState() : try AuthState(decoding: blob)
     }
@@ -85,6 +110,10 @@ final class Source {
     func leases() throws -> [LeaseStatus] { try read { try $0.leases() } }
 
     func keys(_ range: KeyRange, revision: Int64, _ visit: (Change) -> Void) throws {
+        if let rescue = try rescued(at: revision) {
+            for record in rescue.state(range, at: revision) { visit(record.change) }
+            return
+        }
         guard revision == 0 else {
             _ = try values(range, revision: revision) { visit(Change($0)) }
             return
@@ -99,6 +128,10 @@ final class Source {
     }
 
     func changes(_ range: KeyRange, _ visit: (Change) -> Void) throws {
+        if let rescue = try rescued() {
+            for record in rescue.history.changes(in: range).joined() { visit(record.change) }
+            return
+        }
         var last: Change?
         try read { keyspace in
             try keyspace.changes(range, after: last) { change in
@@ -110,6 +143,10 @@ final class Source {
 
     /// All retained changes, by revision.
     func records(_ visit: (Change) -> Void) throws {
+        if let rescue = try rescued() {
+            for record in rescue.history.records { visit(record.change) }
+            return
+        }
         var last: Change?
         try read { keyspace in
             try keyspace.records(after: last) { change in
@@ -137,6 +174,12 @@ final class Source {
 
     /// The last `limit` retained changes of a key. A file is searched, not unpacked.
     func history(of key: Bytes, limit: Int) throws -> [SnapshotHistory.Change] {
+        if let rescue {
+            return try rescue.history.changes(in: .key(key)).joined().suffix(limit).map {
+                SnapshotHistory.Change(
+                    keyValue: try rescue.keyValue($0), sub: $0.change.sub, isDelete: $0.isDelete)
+            }
+        }
         var found: ArraySlice<SnapshotHistory.Change> = []
         let isSearched: Bool = try search(.key(key), upTo: 0) { change in
             if found.count == limit { found.removeFirst() }
@@ -154,9 +197,9 @@ final class Source {
     private func search(
         _ range: KeyRange, upTo revision: Int64, _ visit: (SnapshotHistory.Change) -> Void
     ) throws -> Bool {
-        guard opened == nil, snapshot != nil || etcd != nil else { return false }
+        guard opened == nil, rescue == nil, snapshot != nil || place.isOfEtcd else { return false }
         do {
-            if let etcd {
+            if let etcd = try etcd() {
                 try EtcdDatabase.changes(etcd.path, in: range, upTo: revision, visit)
             } else {
                 try place.search().changes(in: range, upTo: revision, visit)
@@ -178,6 +221,10 @@ final class Source {
     func values(
         _ range: KeyRange, revision: Int64, _ visit: (KeyValue) -> Void
     ) throws -> Int64 {
+        if let rescue = try rescued(at: revision) {
+            for record in rescue.state(range, at: revision) { visit(try rescue.keyValue(record)) }
+            return revision == 0 ? rescue.history.revision : revision
+        }
         var rest = range
         return try read { keyspace in
             try keyspace.values(rest, revision: revision) { keyValue in
@@ -202,7 +249,7 @@ final class Source {
     private func keyspace() throws -> KeyspaceInspector {
         if let opened { return opened }
         let keyspace: KeyspaceInspector =
-            if let etcd {
+            if let etcd = try etcd() {
                 try etcd.unpack()
             } else if snapshot != nil {
                 try place.withSnapshot { file in

@@ -1,3 +1,4 @@
+import Disks
 import Glibc
 import Host
 
@@ -17,8 +18,15 @@ enum TemporaryFolder {
 
     /// Calls `body` with a new folder, and removes it with all that is in it. Files that are open
     /// can be read on. What a process leaves that is killed meanwhile goes with the next one.
-    static func use<Value>(_ body: (String) throws -> Value) throws -> Value {
-        let folder = try make()
+    ///
+    /// - Parameter others: where to make it if `base` is not writable, or is nearly full.
+    static func use<Value>(orElse others: [String] = [], _ body: (String) throws -> Value) throws
+        -> Value
+    {
+        let usable: String? = ([base] + others).first {
+            unsafe access($0, W_OK) == 0 && (try? DiskSpace(at: $0))?.freeBytes ?? 0 >= 32 << 20
+        }
+        let folder = try make(in: usable ?? base)
         defer { Files.remove(folder) }
         do { return try body(folder) } catch {
             // The errors of an import keep only the text of their cause.
@@ -27,10 +35,13 @@ enum TemporaryFolder {
         }
     }
 
-    private static func make() throws -> String {
-        var base = "/tmp"
-        if let given = unsafe getenv("TMPDIR") { base = unsafe String(cString: given) }
-        if base.isEmpty { base = "/tmp" }
+    /// Where temporary folders are made.
+    static var base: String {
+        let given: String = unsafe getenv("TMPDIR").map { unsafe String(cString: $0) } ?? ""
+        return given.isEmpty ? "/tmp" : given
+    }
+
+    private static func make(in base: String) throws -> String {
         removeAbandoned(in: base)
         var template = Array((base + "/\(name)XXXXXX").utf8CString)
         let folder = try unsafe template.withUnsafeMutableBufferPointer { buffer in

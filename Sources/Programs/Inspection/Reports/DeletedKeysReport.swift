@@ -16,7 +16,8 @@ struct DeletedKeysReport {
             shown += 1
             output.line(
                 "\(last.revision)".number(8) + "  \(last.key.readable)",
-                ["key": .string(last.key.readable), "deleteRevision": .integer(last.revision)])
+                ["key": .string(last.key.readable), "deleteRevision": .integer(last.revision)],
+                mayBeStale: source.mayBeStale(last.key, revision: 0))
         }
         var last: Source.Change?
         try source.changes(prefix.isEmpty ? .all : .prefix(prefix)) { change in

@@ -17,7 +17,7 @@ struct HistoryReport {
         }
         if !output.isJSON { output.write(Bytes("REVISION  CHANGE  VERSION      SIZE".utf8)) }
         var previous: Bytes?
-        for whole in changes {
+        for (place, whole) in zip(1..., changes) {
             let change = KeyspaceInspector.Change(whole.keyValue)
             let value: Bytes? = whole.isDelete ? nil : whole.keyValue.value
             let kind = whole.isDelete ? "delete" : "put"
@@ -36,7 +36,8 @@ struct HistoryReport {
             let content = value.flatMap { values?.shown($0, at: key, revision: change.revision) }
             output.line(
                 "\(change.revision)".number(8) + "  " + kind.column(6) + details,
-                content?.added(to: json) ?? json)
+                content?.added(to: json) ?? json,
+                mayBeStale: place == changes.count && source.mayBeStale(key, revision: 0))
             output.details(changedFields(previous, value) ?? content?.lines ?? [])
             previous = value
         }

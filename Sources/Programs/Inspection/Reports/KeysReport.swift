@@ -93,7 +93,7 @@ struct KeysReport {
                     "createRevision": .integer(change.createRevision),
                     "version": .integer(change.version), "lease": .integer(change.lease),
                     "valueBytes": .integer(Int64(change.valueBytes)),
-                ])
+                ], mayBeStale: source.mayBeStale(change.key, revision: revision))
         }
     }
 

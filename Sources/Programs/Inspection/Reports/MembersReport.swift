@@ -18,7 +18,7 @@ struct MembersReport {
     }
 
     func write(to output: Output) throws {
-        let (members, alarms) = try source.etcd.map(Self.read) ?? read()
+        let (members, alarms) = try source.etcd().map(Self.read) ?? read()
         if members.isEmpty {
             Output.complain(
                 "martlet-dump: \(source.path) names no members; a restore makes new ones")

@@ -12,24 +12,26 @@ struct ObjectReport {
     func write(to output: Output, revision: Int64) throws {
         guard let keyValue = try source.get(key, revision: revision) else {
             let time = revision == 0 ? "" : " at revision \(revision)"
-            throw DumpError("there is no key \(key.readable)\(time)")
+            let part: String = source.isDamaged ? " in what is intact" : ""
+            throw DumpError("there is no key \(key.readable)\(time)\(part)")
         }
+        let isStale: Bool = source.mayBeStale(key, revision: revision)
         let content = values.shown(keyValue.value, at: key, revision: keyValue.modRevision)
         if let format {
             var writer = ManifestWriter(
                 format: format, values: values, output: output, isList: false)
-            writer.write(keyValue, content)
+            writer.write(keyValue, content, mayBeStale: isStale)
             return try writer.finish()
         }
         if output.isJSON {
-            output.write(content.added(to: Self.json(keyValue)).bytes())
+            output.write(content.added(to: Self.json(keyValue)).marked(mayBeStale: isStale).bytes())
             return
         }
         let lease = keyValue.lease == 0 ? "" : ", lease \(keyValue.lease)"
         output.write(
             Bytes(
                 """
-                # \(key.readable)
+                # \(key.readable)\(isStale ? Output.staleMark : "")
                 # created at \(keyValue.createRevision), written at \(keyValue.modRevision), \
                 version \(keyValue.version), \(keyValue.value.count) bytes\(lease)
                 """.utf8))

@@ -7,12 +7,13 @@ struct PagesReport {
     let source: Source
 
     func write(to output: Output) throws {
-        guard source.etcd != nil || [.replica, .keyspace].contains(source.place.kind) else {
+        guard source.place.isOfEtcd || [.replica, .keyspace].contains(source.place.kind) else {
             throw DumpError("\(source.path) is not made of pages; stat shows its sizes")
         }
         let usage: PageUsage =
-            try source.etcd?.pageUsage()
-            ?? source.place.withKeyspace { try KeyspaceScan(directory: $0).pageUsage() }
+            try source.place.isOfEtcd
+            ? EtcdFile(source.place.file).pageUsage()
+            : source.place.withKeyspace { try KeyspaceScan(directory: $0).pageUsage() }
         func size(_ pages: UInt64) -> String {
             Output.size(Int64(clamping: pages.saturatingMultiply(UInt64(usage.pageBytes))))
         }

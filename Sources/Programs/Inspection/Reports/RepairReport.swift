@@ -17,8 +17,8 @@ struct RepairReport {
     }
 
     func write(to output: Output) throws {
-        guard place.canBeSalvaged else {
-            throw DumpError("repair is for a replica or a snapshot file of Martlet, or a backup")
+        guard place.canBeSalvaged || place.isOfEtcd else {
+            throw DumpError("repair is for a replica, a snapshot, a backup or the files of etcd")
         }
         guard isAgreed else {
             throw DumpError(
@@ -33,6 +33,7 @@ struct RepairReport {
         let path = target + "/repaired.snapshot"
         // It stays only if something was saved in it.
         defer { unsafe rmdir(target) }
+        if place.isOfEtcd { return try repairEtcd(to: output) }
         let salvage = try place.salvage(to: path) { damage in write(damage, to: output) }
         if place.kind == .backup {
             Output.complain("martlet-dump: only the store is saved, without keys and volumes")
@@ -40,12 +41,7 @@ struct RepairReport {
         try SnapshotFile.restore(path, into: target + "/keyspace")
         for lost in salvage.lost { write(lost, to: output) }
         for lost in salvage.lostLeases {
-            output.line(
-                "lost      lease \(lost.id): the keys that it had, \(lost.keys), stay without one",
-                [
-                    "part": "lostLease", "lease": .integer(lost.id),
-                    "keys": .integer(Int64(lost.keys)),
-                ])
+            Self.write(lostLease: lost.id, keys: lost.keys, to: output)
         }
         write(salvage.auth, to: output)
         let isSnapshot = place.kind == .snapshot || place.kind == .backup
@@ -78,6 +74,20 @@ struct RepairReport {
                     : .integer(Int64(salvage.lost.count)),
                 "path": .string(path),
             ])
+    }
+
+    private func repairEtcd(to output: Output) throws {
+        try EtcdFile.requireStopped(place.file)
+        let rescue: EtcdRescue =
+            try place.rescueIfDamaged() ?? EtcdRescue(place, fault: nil, trustsZeros: true)
+        place.noteEtcdWrites(after: rescue.root.appliedIndex)
+        try EtcdRescueReport(rescue: rescue, place: place).repair(into: target, to: output)
+    }
+
+    static func write(lostLease id: Int64, keys: Int, to output: Output) {
+        output.line(
+            "lost      lease \(id): the keys that it had, \(keys), stay without one",
+            ["part": "lostLease", "lease": .integer(id), "keys": .integer(Int64(keys))])
     }
 
     private func write(_ auth: Salvage.Auth, to output: Output) {

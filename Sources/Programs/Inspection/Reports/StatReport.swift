@@ -1,6 +1,5 @@
 import Backup
 import Basics
-import Bolt
 import Documents
 import Keyspace
 import Raft
@@ -19,7 +18,7 @@ struct StatReport {
         if isUnpacked {
             let isDamaged: Bool = try source.place.kind == .backup && writeBackup(to: output)
             if let header = source.snapshot { write(header, source.path, to: output) }
-            if let etcd = source.etcd { try write(etcd, to: output) }
+            if let etcd = try source.etcd() { try write(etcd, to: output) }
             try writeKeyspace(to: output)
             try KeysReport(source, prefix: [], limit: .max).writeGroups(to: output)
             return isDamaged
@@ -93,16 +92,18 @@ struct StatReport {
 
     private func write(_ etcd: EtcdFile, to output: Output) throws {
         let version: String? = try etcd.bucket("cluster")["clusterVersion"]?.readable
-        let bytes = Int64(etcd.reader.fileBytes)
+        let bytes: Int64 = Source.bytes(ofFile: source.place.file)
+        let hasHash: Bool = source.rescue?.file.isSnapshot ?? etcd.hasHash
         output.line(
             """
-            etcd      \(etcd.path)
+            etcd      \(source.place.fileName)
               cluster version \(version ?? "not stored")
-              file            \(Output.size(bytes)), \(etcd.hasHash ? "with" : "without") a hash
+              file            \(Output.size(bytes)), \(hasHash ? "with" : "without") a hash
             """,
             [
-                "part": "etcd", "path": .string(etcd.path), "fileBytes": .integer(bytes),
-                "clusterVersion": version.map(JSON.string) ?? .null, "hasHash": .bool(etcd.hasHash),
+                "part": "etcd", "path": .string(source.place.fileName),
+                "fileBytes": .integer(bytes),
+                "clusterVersion": version.map(JSON.string) ?? .null, "hasHash": .bool(hasHash),
             ])
     }
 

@@ -43,6 +43,9 @@ struct ExportReport {
                 "version": .integer(keyValue.version),
             ]
             if keyValue.lease != 0 { json["lease"] = .integer(keyValue.lease) }
+            if source.mayBeStale(keyValue.key, revision: revision) {
+                json["may_be_stale"] = .bool(true)
+            }
             if values.hides(keyValue.value, at: keyValue.key) {
                 hidden += 1
                 json["hidden"] = .bool(true)

@@ -6,10 +6,11 @@ import EtcdAPI
 import Host
 import Keyspace
 import Raft
+import ReplicaCore
 import WriteAheadLog
 
-/// `verify`: every checksum of everything that PATH holds. Answers the exit code: 0 clean, 1
-/// damage, 2 unreadable.
+/// `verify`: every checksum of everything that PATH holds, and what a start would do with each
+/// replica. Answers the exit code: 0 clean, 1 damage, 2 unreadable.
 struct VerifyReport {
     private let place: Place
     private let output: Output
@@ -18,6 +19,7 @@ struct VerifyReport {
     private let identity: String?
     /// Of etcd's database; nil checks it if there is one.
     var checksHash: Bool?
+    var triesStart: Bool = true
     private(set) var problems: [String] = []
     /// Of the states that were read, the one with the highest revision.
     private(set) var newest: (revision: Int64, keys: UInt64)?
@@ -35,12 +37,7 @@ struct VerifyReport {
         case .keyspace: keyspace(place.path)
         case .backup: backup(place.path)
         case .etcdDatabase, .etcdDirectory: etcd()
-        case .replica:
-            for replica in place.replicas.isEmpty ? [place.path] : place.replicas {
-                if Source.exists(replica + "/keyspace") { keyspace(replica) }
-                if Source.exists(replica + "/log") { log(replica + "/log") }
-                snapshots(in: replica + "/snapshots")
-            }
+        case .replica: replicas()
         case .folder:
             snapshots(in: place.path)
             for path in Source.files(in: place.path, suffix: ".entries") { archive(path) }
@@ -80,6 +77,34 @@ struct VerifyReport {
         problems.append("\(error)")
         output.line(
             "unreadable  \(error)", ["part": "unreadable", "reason": .string("\(error)")])
+    }
+
+    private mutating func replicas() {
+        var paths: [String] = place.replicas.isEmpty ? [place.path] : place.replicas
+        if !place.replicas.isEmpty {
+            paths += StartTrial.expectedReplicas(in: Files.folder(of: place.path))
+        }
+        for path in Set(paths).sorted() {
+            let before: Int = damaged + unreadable
+            if Files.exists("\(path)/keyspace/\(Keyspace.fileName)") { keyspace(path) }
+            if Source.exists(path + "/log") { log(path + "/log") }
+            snapshots(in: path + "/snapshots")
+            // The folder that `repair` writes has a keyspace, but is no replica.
+            guard triesStart, !Source.exists(path + "/repaired.snapshot") else { continue }
+            start(path, hasDamage: damaged + unreadable > before)
+        }
+    }
+
+    private mutating func start(_ path: String, hasDamage: Bool) {
+        do {
+            let report = StartReport(path: path, trial: try StartTrial(path), hasDamage: hasDamage)
+            report.write(to: output)
+            // A cluster does not start its removed replicas.
+            if report.trial.outcome.failure?.isRemoval == true, place.replicas.count > 1 { return }
+            if report.isFault, !hasDamage { damaged += 1 }
+        } catch {
+            unreadable(DumpError("a start of \(path) could not be tried: \(error)"))
+        }
     }
 
     private mutating func snapshots(in folder: String) {
@@ -210,23 +235,16 @@ struct VerifyReport {
     private mutating func etcd() {
         do { try EtcdFile.requireStopped(place.file) } catch { return unreadable(error) }
         do {
-            let file = try EtcdFile(place.file)
-            let isHashed: Bool = checksHash ?? file.hasHash
-            if isHashed { try EtcdDatabase.checkHash(file.path) }
-            _ = try file.pageUsage()
-            let summary: KeyspaceInspector.Summary = try file.unpack().summary()
-            note(summary.state.revision, keys: UInt64(summary.keys))
-            output.line(
-                "etcd      \(file.path): \(summary.keys) keys, \(summary.leases) leases"
-                    + (isHashed ? "" : "; without a hash, only its structure is checked"),
-                [
-                    "part": "etcd", "path": .string(file.path), "hasHash": .bool(isHashed),
-                    "keys": .integer(Int64(summary.keys)),
-                ])
+            if let rescue = try place.rescueIfDamaged(checksHash: checksHash) {
+                write(rescue)
+            } else {
+                try importEtcd()
+            }
         } catch let error as TemporaryFolder.Unusable {
             unreadable(error)
         } catch {
-            damage(place.file, nil, "\(error)", held: "a part of the database")
+            let reason: String = "\(error)".replacing(place.file, with: place.fileName)
+            damage(place.fileName, nil, reason, held: "a part of the database")
         }
         guard place.kind == .etcdDirectory else { return }
         do {
@@ -236,6 +254,32 @@ struct VerifyReport {
         } catch {
             unreadable(error)
         }
+    }
+
+    private mutating func importEtcd() throws {
+        let file = try EtcdFile(place.file)
+        let isHashed: Bool = checksHash ?? file.hasHash
+        _ = try file.pageUsage()
+        let summary: KeyspaceInspector.Summary = try file.unpack().summary()
+        note(summary.state.revision, keys: UInt64(summary.keys))
+        output.line(
+            "etcd      \(place.fileName): \(summary.keys) keys, \(summary.leases) leases"
+                + (isHashed ? "" : "; without a hash, only its structure is checked"),
+            [
+                "part": "etcd", "path": .string(place.fileName), "hasHash": .bool(isHashed),
+                "keys": .integer(Int64(summary.keys)),
+            ])
+    }
+
+    private mutating func write(_ rescue: EtcdRescue) {
+        for one in rescue.damage {
+            damage(place.fileName, one.offset.map { UInt64($0) }, one.reason, held: one.held)
+        }
+        EtcdRescueReport(rescue: rescue, place: place).writeLosses(to: output)
+        let remedy: String =
+            "use an intact member or snapshot, or salvage the data: martlet dump \(place.path)"
+            + " repair NEW-DIR --yes"
+        output.line("remedy    \(remedy)", ["part": "remedy", "remedy": .string(remedy)])
     }
 
     private func write(log path: String, entries: Int) {

@@ -20,6 +20,15 @@ final class Output {
         write(isJSON ? json().bytes() : Bytes(text().utf8))
     }
 
+    /// Follows the text about a key whose newest change may be lost.
+    static let staleMark: String = "  (may be stale)"
+
+    /// As `line`, for a key.
+    func line(_ text: @autoclosure () -> String, _ json: @autoclosure () -> JSON, mayBeStale: Bool)
+    {
+        line(text() + (mayBeStale ? Self.staleMark : ""), json().marked(mayBeStale: mayBeStale))
+    }
+
     /// For programs only.
     func document(_ json: JSON) {
         if isJSON { write(json.bytes()) }
@@ -96,6 +105,15 @@ final class Output {
     /// `1.2 MiB` and the like.
     static func size(_ bytes: Int64) -> String {
         bytes < 0 ? "\(bytes) B" : byteText(UInt64(bytes))
+    }
+}
+
+extension JSON {
+    /// The field is absent unless it is true.
+    func marked(mayBeStale: Bool) -> JSON {
+        var json: JSON = self
+        if mayBeStale { json["mayBeStale"] = .bool(true) }
+        return json
     }
 }
 

@@ -1,0 +1,48 @@
+import Bolt
+import EtcdAPI
+
+/// Checks etcd's files before they are read.
+extension Place {
+    /// What is wrong with the compression or the hash of the database; nil if nothing is.
+    ///
+    /// - Parameter checksHash: nil checks it if anything follows the pages.
+    private func etcdFault(_ pages: BoltPages, checksHash: Bool?) -> String? {
+        if let fault = decompressed?.fault { return fault }
+        guard checksHash ?? !pages.fileBytes.isMultiple(of: pages.pageBytes), !pages.isCutOff else {
+            return nil
+        }
+        do { try EtcdDatabase.checkHash(file) } catch { return reason(of: error) }
+        return nil
+    }
+
+    /// An error about the database, without the file's name.
+    private func reason(of error: any Error) -> String {
+        String("\(error)".trimmingPrefix(file + ": "))
+    }
+
+    /// Nil if the hash and all pages of the database are in order.
+    func rescueIfDamaged(checksHash: Bool? = nil) throws -> EtcdRescue? {
+        let pages = try BoltPages(file)
+        let fault: String? = etcdFault(pages, checksHash: checksHash)
+        let isHashed: Bool = checksHash ?? pages.isSnapshot
+        guard fault != nil || EtcdRescue.isNeeded(for: pages, hasRightHash: isHashed) else {
+            return nil
+        }
+        return try EtcdRescue(self, fault: fault)
+    }
+
+    /// Says if a data directory's database may lack writes that etcd has acknowledged.
+    func noteEtcdWrites(after applied: UInt64) {
+        guard kind == .etcdDirectory else { return }
+        guard let log = try? EtcdEntries(folder: etcdLogPath, filesMax: 2) else {
+            return Output.complain(
+                "martlet-dump: \(path) has no log; the last writes may be missing")
+        }
+        guard
+            let later = log.entries.first(where: { $0.index > applied && Described($0).isWrite })
+        else { return }
+        Output.complain(
+            "martlet-dump: the database in \(path) may lack the last writes; the action"
+                + " `log --index \(later.index)..` shows them")
+    }
+}

@@ -1,0 +1,71 @@
+import Basics
+import Bolt
+import Documents
+import EtcdAPI
+import EtcdMessages
+import Keyspace
+
+/// Writes what was rescued as a snapshot of etcd.
+extension EtcdRescue {
+    private static let bucketNames: [String] = [
+        "alarm", "auth", "authRoles", "authUsers", "cluster", "key", "lease", "members",
+        "members_removed", "meta",
+    ]
+
+    /// A history with holes would give watches and old reads wrong answers, so it is compacted.
+    var keepsHistory: Bool { history.losses.isEmpty && history.isConsistent }
+
+    /// The leases that are readable.
+    var leases: Set<Int64> {
+        Set(root.buckets["lease", default: [:]].keys.map { Int64(bitPattern: $0.bigEndian(at: 0)) })
+    }
+
+    /// Whether authentication was on, but nobody could administer the store any more.
+    var hasLostRootUser: Bool {
+        root["auth", "authEnabled"] == [1] && root["authUsers", "root"] == nil
+    }
+
+    /// `path` must not exist. Returns how many changes it has.
+    @discardableResult
+    func writeSnapshot(to path: String, keepsAlarms: Bool) throws -> Int {
+        var (root, records): (EtcdRoot, [EtcdRecord]) = (root, history.records)
+        if root["meta", "consistent_index"] == nil {
+            root["meta", "consistent_index"] = [0, 0, 0, 0, 0, 0, 0, 1]
+            root["meta", "term"] = [0, 0, 0, 0, 0, 0, 0, 1]
+            root["meta", "storageVersion"] = Bytes("3.6.0".utf8)
+        }
+        if !keepsHistory {
+            records = state().sorted { $0.position < $1.position }
+            for name in ["finishedCompactRev", "scheduledCompactRev"] {
+                root["meta", name] = EtcdPosition(revision: history.revision).bytes
+            }
+        }
+        if hasLostRootUser { root["auth", "authEnabled"] = [0] }
+        if !keepsAlarms { root.buckets["alarm"] = nil }
+        let writer = try BoltWriter(path)
+        let names: [String] = Set(Self.bucketNames).union(root.buckets.keys)
+            .sorted { isOrderedBefore(Bytes($0.utf8), Bytes($1.utf8)) }
+        for name in names {
+            try writer.begin(bucket: Bytes(name.utf8))
+            if name == "key" { try write(records, to: writer) }
+            let pairs: [Bytes: Bytes] = root.buckets[name] ?? [:]
+            for (key, value) in pairs.sorted(by: { isOrderedBefore($0.key, $1.key) }) {
+                try writer.add(key, value)
+            }
+        }
+        try writer.finish()
+        try EtcdDatabase.appendHash(path)
+        return records.count
+    }
+
+    private func write(_ records: [EtcdRecord], to writer: BoltWriter) throws {
+        let leases: Set<Int64> = leases
+        for record in records {
+            var found: KeyValue = try keyValue(record)
+            if !leases.contains(found.lease) { found.lease = 0 }
+            if record.isDelete { found.modRevision = 0 }
+            let suffix: Bytes = record.isDelete ? [UInt8(ascii: "t")] : []
+            try writer.add(record.position.bytes + suffix, found.protobufBytes)
+        }
+    }
+}

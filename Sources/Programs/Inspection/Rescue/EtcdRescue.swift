@@ -1,0 +1,162 @@
+import Basics
+import Bolt
+import EtcdAPI
+import Keyspace
+
+/// All that is readable of a database of etcd. It keeps the keys in memory, but not the values.
+struct EtcdRescue {
+    let file: BoltPages
+    private(set) var root: EtcdRoot
+    private(set) var history: EtcdHistory
+    private(set) var damage: [EtcdDamage] = []
+    /// Whether `root` is known to be the list of buckets that etcd wrote last.
+    let isRootExact: Bool
+
+    /// Whether any page that the database uses is damaged. It needs little memory.
+    static func isNeeded(for file: BoltPages, hasRightHash: Bool) -> Bool {
+        guard file.lostMetaPages.isEmpty, !file.isCutOff, let number = file.root,
+            let root = EtcdRoot(file, page: number, mayBeFree: false), let keys = root.keys
+        else { return true }
+        return !root.damagedBuckets.isEmpty
+            || !EtcdKeyTree(file, keys, trustsZeros: hasRightHash, keepsRecords: false).isWhole
+    }
+
+    /// Throws if nothing in the file is etcd's.
+    ///
+    /// - Parameters:
+    ///   - fault: what is known to be wrong with the file as a whole, such as its hash.
+    ///   - trustsZeros: takes all zeros within values for data.
+    init(_ place: Place, fault: String?, trustsZeros: Bool = false) throws {
+        let file = try BoltPages(place.file)
+        // A snapshot's two meta pages are alike. In a member's file, the lost one may be the newer.
+        let knowsMeta: Bool = file.lostMetaPages.count <= (file.isSnapshot ? 1 : 0)
+        let end: Int = knowsMeta ? min(file.pageEnd ?? .max, file.count) : file.count
+        var sweep = EtcdPageSweep(file, end: end)
+        let named: EtcdRoot? = file.root.flatMap { EtcdRoot(file, page: $0, mayBeFree: false) }
+        (self.file, isRootExact) = (file, knowsMeta && named != nil)
+        let choice: Choice =
+            if knowsMeta, let named { Choice(exact: named, file, trustsZeros: trustsZeros) } else {
+                Choice(guessing: sweep, file, place)
+            }
+        sweep.carve(file, after: choice.tree.lostPages.map(\.number))
+        root = choice.root
+        guard root.keys != nil || !sweep.records.isEmpty || !sweep.suspects.isEmpty || file.isCutOff
+        else { throw DumpError("\(place.path): no database of etcd 3.x: it has no bucket \"key\"") }
+        let evidence = EtcdHistory.Evidence(
+            compactRevision: root.compactRevision, finishedRevision: root.finishedRevision,
+            isNewest: choice.isNewest, hasAllLeaves: choice.hasAllLeaves(sweep, file))
+        history = EtcdHistory(choice.tree, sweep, evidence)
+        if !isRootExact || root.damagedBuckets.contains("lease") { adopt(leases: sweep.leases) }
+        damage = Self.frameDamage(file, hasRoot: named != nil) + root.damage + choice.damage
+        let isExplained: Bool = !damage.isEmpty || !sweep.blanks.isEmpty
+        var fault: String? = fault
+        if choice.tree.gaps.isEmpty, !history.isConsistent {
+            fault = fault ?? "the changes of a key do not follow from one another"
+            history.doubtsAll = true
+        }
+        guard let fault else { return }
+        if !isExplained { history.doubtsAll = true }
+        damage.append(EtcdDamage(reason: fault, held: "a part of the database"))
+    }
+
+    /// A lease on a free page may have been revoked, but then its keys were deleted with it.
+    private mutating func adopt(leases: [Bytes: Bytes]) {
+        let used = Set(history.newest(in: .all, at: 0).map { UInt64(bitPattern: $0.lease) })
+        let wanted: [Bytes: Bytes] = leases.filter { used.contains($0.key.bigEndian(at: 0)) }
+        root.buckets["lease", default: [:]].merge(wanted) { own, _ in own }
+    }
+
+    private static func frameDamage(_ file: BoltPages, hasRoot: Bool) -> [EtcdDamage] {
+        var found: [EtcdDamage?] = file.lostMetaPages.map {
+            file.damage(at: $0, held: "a meta page")
+        }
+        if file.isCutOff, let end = file.pageEnd {
+            let reason: String =
+                "the file is cut off: it has \(file.fileBytes / file.pageBytes) of its \(end) pages"
+            found.append(EtcdDamage(reason: reason, held: "a part of the database"))
+        }
+        if !hasRoot, let root = file.root {
+            found.append(file.damage(at: root, held: "the list of buckets"))
+        }
+        return found.compactMap { $0 }
+    }
+
+    func keyValue(_ record: EtcdRecord) throws -> KeyValue {
+        record.keyValue(try file.read(record.value))
+    }
+
+    /// The keys that exist at a revision, or at the end for 0.
+    func state(_ range: KeyRange = .all, at revision: Int64 = 0) -> [EtcdRecord] {
+        history.newest(in: range, at: revision).filter { !$0.isDelete }
+    }
+}
+
+/// The root and the tree that a rescue goes by.
+private struct Choice {
+    var root = EtcdRoot()
+    var tree = EtcdKeyTree()
+    var damage: [EtcdDamage] = []
+    var isNewest: Bool = false
+
+    init(exact root: EtcdRoot, _ file: BoltPages, trustsZeros: Bool) {
+        self.root = root
+        if let keys = root.keys { tree = EtcdKeyTree(file, keys, trustsZeros: trustsZeros) }
+        (damage, isNewest) = (tree.damage, !root.damagedBuckets.contains("meta"))
+    }
+
+    /// Takes the newest list of buckets on any page. Its tree counts as the newest only if no later
+    /// one can have been lost.
+    init(guessing sweep: EtcdPageSweep, _ file: BoltPages, _ place: Place) {
+        let roots: [EtcdRoot] = sweep.roots.compactMap { EtcdRoot(file, page: $0, mayBeFree: true) }
+        guard let best = roots.max(by: { $0.progress < $1.progress }), let keys = best.keys else {
+            return
+        }
+        (root, tree) = (best, EtcdKeyTree(file, keys, mayBeFree: true))
+        let isOnlyTree: Bool = roots.allSatisfy {
+            $0.progress < best.progress || $0.keysIdentity == best.keysIdentity
+        }
+        let end: EtcdPosition = max(
+            tree.gaps.last?.upperBound ?? .first, tree.records.last?.position.next ?? .first,
+            EtcdPosition(revision: best.compactRevision + 1))
+        let lostOnlyMeta: Bool = file.isSnapshot && file.root == nil && sweep.suspects.isEmpty
+        isNewest =
+            isOnlyTree && best.compactRevision == best.finishedRevision
+            && !best.damagedBuckets.contains("meta") && sweep.records.keys.allSatisfy { $0 < end }
+            && (lostOnlyMeta && tree.isWhole || Self.logEnds(at: best.appliedIndex, place))
+        if isNewest {
+            damage = tree.damage
+        } else if tree.isWhole {
+            tree.doubtEnd()
+        } else {
+            // An old tree may lead to pages that have been used again.
+            tree = EtcdKeyTree()
+        }
+    }
+
+    /// Whether etcd's log shows that nothing changed the bucket `key` after this entry.
+    private static func logEnds(at index: UInt64, _ place: Place) -> Bool {
+        guard place.kind == .etcdDirectory,
+            let log = try? EtcdEntries(folder: place.etcdLogPath, filesMax: 2), log.damage.isEmpty,
+            log.entries.contains(where: { $0.index == index })
+        else { return false }
+        return !log.entries.lazy.filter { $0.index > index }.map { Described($0) }
+            .contains { $0.isWrite || ["compact", "damaged"].contains($0.type) }
+    }
+
+    /// A lost page was a branch if more live records belong below it than all suspect pages could
+    /// have held.
+    func hasAllLeaves(_ sweep: EtcdPageSweep, _ file: BoltPages) -> Bool {
+        guard isNewest, !file.isCutOff, !tree.hasDamagedLeaf,
+            sweep.suspects == Set(tree.lostPages.map(\.number))
+        else { return false }
+        return tree.lostPages.allSatisfy { _, range in
+            let live: [EtcdRecord] = sweep.records.values.filter {
+                range.contains($0.position) && $0.position.revision > root.compactRevision
+            }
+            let bytes: Int = live.reduce(0) {
+                $0 + EtcdPosition.byteCount + $1.key.count + $1.value.count
+            }
+            return bytes > sweep.suspects.count * file.pageBytes
+        }
+    }
+}

@@ -1,0 +1,170 @@
+"""Deletes, truncates and damages each file of a replica, and holds `verify` against a real start.
+
+MARTLET_TEST_DAMAGE_SEED chooses the places.
+"""
+
+import contextlib
+import json
+import os
+import pathlib
+import random
+import shutil
+import signal
+import socket
+import unittest
+
+from cluster import MARTLET, run, wait_for
+from etcd import Etcd
+
+SEED = int(os.environ.get("MARTLET_TEST_DAMAGE_SEED", 1))
+VALUES = [str(number) * 3000 for number in range(8)]
+
+
+def spoil(path, how, chance):
+    if how == "delete":
+        return shutil.rmtree(path) if path.is_dir() else path.unlink()
+    content = bytearray(path.read_bytes())
+    place = chance.choice([place for place, byte in enumerate(content) if byte])
+    content[place] ^= 1 << chance.randrange(8)
+    path.write_bytes({"empty": b"", "truncate": content[:place], "flip": content}[how])
+
+
+def contents(folder):
+    return {path: path.is_file() and path.read_bytes()
+            for path in folder.rglob("*") if path.name != "lock.mdb"}
+
+
+class Servers(Etcd):
+    """Martlet with etcd's flags. A start does not wait, because it may be refused."""
+
+    def __init__(self, members):
+        super().__init__(members, flags=["--log-level", "info"])
+        self.use_martlet()
+
+    def wait(self):
+        pass
+
+    def values(self):
+        # etcdctl would wait a second before it dials again.
+        with socket.socket() as probe:
+            if probe.connect_ex((self.host, self.port)):
+                return None
+        done = self.etcdctl("get", "--prefix", "key", "--print-value-only", "--command-timeout=1s",
+                            endpoints=self.endpoints[0], check=False)
+        return done.out.split() if done.code == 0 else None
+
+    def stop(self):
+        for index, process in enumerate(self.processes):
+            if process.poll() is None:
+                self.kill(index)
+
+
+class StartTests(unittest.TestCase):
+    def fill(self, members):
+        self.servers = servers = Servers(members)
+        self.addCleanup(servers.close)
+        self.data = pathlib.Path(servers.path("m0"))
+        self.replica = self.data / "replica-1"
+        servers.start()
+        self.put(range(len(VALUES)))
+        return servers
+
+    def put(self, numbers):
+        for number in numbers:
+            wait_for("a write", lambda n=number: self.servers.etcdctl("put", f"key{n}", VALUES[n]))
+        wait_for("the values", lambda: self.servers.values() == VALUES)
+        wait_for("the first start's end",
+                 lambda: json.loads((self.data / "cluster.json").read_text())["bootstrapped"])
+
+    def verify(self, **variables):
+        done = run([MARTLET, "dump", str(self.data), "verify", "--json"], check=False,
+                   env={**os.environ, **variables})
+        starts = [one for one in map(json.loads, done.out.splitlines()) if one["part"] == "start"]
+        self.assertEqual(len(starts), 1, done)
+        return done.code, starts[0]
+
+    def spoil_each(self, pattern, ways=("delete", "empty", "truncate", "flip")):
+        servers, chance, outcomes = self.servers, random.Random(SEED), set()
+        folders = [servers.path(f"m{index}") for index in range(len(servers.processes))]
+        for index, folder in enumerate(folders):
+            servers.kill(index, signal.SIGTERM)
+            shutil.copytree(folder, folder + ".kept")
+        self.assertEqual(self.verify()[0], 0)
+        for path, how in [(path, how) for path in sorted(self.replica.glob(pattern)) for how in ways
+                          if how == "delete" or path.is_file() and path.stat().st_size]:
+            with self.subTest(f"{how} {path.relative_to(self.replica)}", seed=SEED):
+                spoil(path, how, chance)
+                outcomes.add(self.compare())
+            servers.stop()
+            for folder in folders:
+                shutil.rmtree(folder)
+                shutil.copytree(folder + ".kept", folder)
+        return outcomes
+
+    def exit_code(self):
+        """None once the server answers."""
+        process = self.servers.processes[0]
+        wait_for("an answer or an exit", lambda: process.poll() or self.servers.values())
+        return process.poll()
+
+    def compare(self):
+        servers, before = self.servers, contents(self.data)
+        code, start = self.verify()
+        self.assertTrue(contents(self.data) == before, "verify has changed the files")
+        outcome, log = start["outcome"], pathlib.Path(servers.path("m0.log"))
+        if outcome != "opens":
+            self.assertTrue(code and start["reasons"] and start["remedy"], start)
+        # A rebuild replaces the whole folder.
+        witness = self.replica / "keyspace/witness"
+        with contextlib.suppress(FileNotFoundError):
+            witness.touch()
+        log.unlink()
+        servers.start()
+        if outcome == "refuses":
+            self.assertEqual(self.exit_code(), start["exitCode"], f"{start} {log.read_text()}")
+            self.assertIn(start["reasons"][0], log.read_text())
+        elif outcome == "waits":
+            done = servers.etcdctl("get", "key0", endpoints=servers.endpoints[0], check=False)
+            self.assertEqual((done.code, done.out), (1, ""))
+        else:
+            self.assertIsNone(self.exit_code(), f"{start} {log.read_text()}")
+            wait_for("all values", lambda: servers.values() == VALUES)
+            self.assertEqual(not witness.exists(), "rebuilt" in str(start["reasons"]), start)
+        return outcome
+
+    def test_an_only_member(self):
+        self.fill(1)
+        self.assertLessEqual({"opens", "repairs", "refuses"}, self.spoil_each("**/*"))
+
+    def test_a_member_whose_log_begins_after_a_snapshot(self):
+        servers = self.fill(1)
+        servers.etcdctl("snapshot", "save", servers.path("saved"))
+        servers.stop()
+        shutil.rmtree(self.data)
+        peer = f"http://127.0.0.1:{servers.port + 1}"
+        run([MARTLET, "store", "snapshot", "restore", servers.path("saved"), "--data-dir",
+             str(self.data), "--name", "m0", "--initial-cluster", "m0=" + peer,
+             "--initial-advertise-peer-urls", peer])
+        servers.start()
+        self.put([0, 1])
+        self.assertLessEqual({"opens", "repairs", "refuses"}, self.spoil_each("*/*"))
+
+    def test_a_member_with_peers(self):
+        self.fill(3)
+        self.assertLessEqual({"catchesUp", "refuses"}, self.spoil_each("log/*"))
+
+    def test_a_running_replica_and_a_power_cut(self):
+        servers = self.fill(1)
+        self.assertEqual(self.verify(TMPDIR="/nonexistent")[0], 0)
+        (self.replica / "log").rename(self.data / "aside")
+        code, start = self.verify()
+        self.assertEqual((code, start["outcome"]), (1, "refuses"))
+        servers.stop()
+        (self.data / "aside").rename(self.replica / "log")
+        (self.replica / "keyspace/boot").write_text("running another-boot\n")
+        code, start = self.verify()
+        self.assertEqual((code, start["outcome"]), (0, "recovers"))
+
+
+if __name__ == "__main__":
+    unittest.main()
