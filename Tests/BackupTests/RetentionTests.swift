@@ -92,6 +92,18 @@ import Testing
         #expect(names.count == 2)
     }
 
+    @Test func aDamagedSnapshotDoesNotPushOutTheLastIntactOne() throws {
+        let history = try History(seed: 33)
+        let names = try (0..<3).map { _ in
+            for _ in 0..<20 { try history.step() }
+            return String(try history.saveSnapshot().dropFirst(history.snapshots.count + 1))
+        }
+        let newest = "snapshots/" + names[2]
+        try history.directory.write(newest, Bytes(try history.directory.read(newest).dropLast()))
+        try SnapshotFolder(history.snapshots).retain(1)
+        #expect(Set(TemporaryDirectory.entries(history.snapshots)) == Set(names.suffix(2)))
+    }
+
     @Test func whatIsKeptRestores() throws {
         let history = try History(seed: 31)
         var saved: [String] = []

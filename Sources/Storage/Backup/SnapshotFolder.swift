@@ -84,10 +84,20 @@ public struct SnapshotFolder: Sendable {
         }
     }
 
-    /// Keeps the newest so many, and the archives that a restore from them needs.
+    /// Keeps the newest `count` snapshots, and the archives that a restore from them needs. If none
+    /// of them reads back intact, it keeps the older ones too, as far back as one that does.
     public func retain(_ count: Int) throws(BackupError) {
-        let superfluous = Self.superfluous(
-            try snapshots(), try ArchiveFile.all(in: path), keeping: count)
+        let (found, archives) = (try snapshots(), try ArchiveFile.all(in: path))
+        var superfluous: [String] = Self.superfluous(found, archives, keeping: count)
+        if !superfluous.isEmpty {
+            let intact: Int? = Self.oldestFirst(found).lastIndex {
+                (try? SnapshotFile.verifyChecksums($0.path)) != nil
+            }
+            superfluous =
+                intact.map {
+                    Self.superfluous(found, archives, keeping: max(count, found.count - $0))
+                } ?? []
+        }
         for file in superfluous { try FolderContent.remove(file) }
         try removeHalfWritten()
     }
