@@ -357,8 +357,12 @@ let modules: [Target] = [
         "Backups/VolumeCopies",
         "APIServer Backup Catalogue Joining NodeGate Volumes Crypto Logging NIOCore "
             + "NIOPosix"),
+    // Repairs a restic repository without losing anything that can still be read.
+    module("Backups/ResticRepair", "CSodium CZstd Host Crypto CryptoExtras"),
     // Keeps backups in a folder, on a remote or in a repository.
-    module("Backups/Destinations", "BackupPlanner ClusterSettings VolumeCopies Crypto Logging"),
+    module(
+        "Backups/Destinations",
+        "BackupPlanner ClusterSettings ResticRepair VolumeCopies Crypto Logging"),
     // Brings back a claim, a namespace or a cluster.
     module("Backups/Restoring", "Destinations EtcdAPI Migration Scheduler Logging"),
     // Keeps hosts in step with the cluster's settings.
@@ -460,6 +464,7 @@ let unitTests: [Target] = [
     tests("LMDB", "LMDB"),
     tests("ManifestFolder", "ManifestFolder"),
     tests("MartletStore", "MartletStore PKI TestSupport"),
+    tests("ResticRepair", "ResticRepair"),
     tests("Migration", "Migration Crypto CryptoExtras"),
     tests("NetworkBudget", "NetworkBudget"),
     tests("NodeAgent", "CRI NodeAgent ProcessRuntime NIOCore NIOPosix"),

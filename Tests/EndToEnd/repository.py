@@ -16,12 +16,12 @@ S3_KEYS = ["AWS_ACCESS_KEY_ID=test", "AWS_SECRET_ACCESS_KEY=test"]
 
 
 @contextlib.contextmanager
-def s3_server():
+def s3_server(address=SWITCH, port=9000, **settings):
     def listens():
         with socket.socket() as probe:
-            return probe.connect_ex((SWITCH, 9000)) == 0
-    with subprocess.Popen([MOTO, "-H", SWITCH, "-p", "9000"], stdout=subprocess.DEVNULL,
-                          stderr=subprocess.DEVNULL) as server:
+            return probe.connect_ex((address, port)) == 0
+    with subprocess.Popen([MOTO, "-H", address, "-p", str(port)], stdout=subprocess.DEVNULL,
+                          stderr=subprocess.DEVNULL, env={**os.environ, **settings}) as server:
         try:
             wait_for("the S3 server", listens)
             yield

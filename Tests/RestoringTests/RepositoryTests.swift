@@ -46,13 +46,45 @@ struct RepositoryTests {
     @Test func onlyAMissingConfigMeansThatThereIsNoRepository() {
         let causes: [String: RepositoryError.Cause] = [
             "unable to open config file: stat /r/config: no such file or directory": .absent,
-            "unable to open config file: Stat: Access Denied.": .other,
+            "unable to open config file: Stat: Access Denied.": .wrongKeys,
             "unable to open config file: dial tcp: lookup s3: no such host": .other,
             "open /r/data/00/00ab: no such file or directory": .damaged,
             "write /r/data/00/00ab: no space left on device": .full, "": .other,
         ]
         for (text, cause) in causes {
             #expect(RepositoryError("/r", status: 1, errorText: text).cause == cause)
+        }
+    }
+
+    @Test func aRetryEndsTheWaitOnlyIfWaitingCannotHelp() {
+        let causes: [String: RepositoryError.Cause] = [
+            "The specified bucket does not exist": .absent,
+            "The AWS Access Key Id you provided does not exist in our records.": .wrongKeys,
+            "The request signature we calculated does not match": .wrongKeys,
+            "dial tcp 127.0.0.1:9: connect: connection refused": .other,
+            "Please reduce your request rate.": .silent, "unexpected EOF": .silent,
+        ]
+        for (text, cause) in causes {
+            let error = RepositoryError(
+                "s3:r", silentAfter: "Stat(<config/>) returned error, retrying after 1.3s: \(text)")
+            #expect(error.cause == cause && !error.description.contains("1.3s"))
+        }
+        #expect(RepositoryError("s3:r", silentAfter: "").cause == .silent)
+    }
+
+    @Test func resticGetsOnlyTheVariablesThatCannotHideABackup() {
+        let names = ["RESTIC_HOST", "RESTIC_NEW", "RESTIC_PACK_SIZE", "RESTIC_CACERT", "HOME"]
+        for (command, count) in ["snapshots": 3, "backup": 2] {
+            #expect(
+                names.filter { ResticEnvironment.hides($0, from: command) }[...] == names[..<count])
+        }
+    }
+
+    @Test func partsWithoutAManifestStayWhileTheirBackupMayHaveBeenFinished() {
+        for reach in [0, UInt64(day)] {
+            let strays = StrayParts(lastFinished: start, now: start + hour, reachSeconds: reach)
+            let times = [start - day, start - hour, start, start + 1]
+            #expect(times.map(strays.mayForget) == [reach > 0, false, false, true])
         }
     }
 

@@ -1,2 +1,3 @@
 #include <sodium/core.h>
+#include <sodium/crypto_onetimeauth_poly1305.h>
 #include <sodium/crypto_secretbox.h>

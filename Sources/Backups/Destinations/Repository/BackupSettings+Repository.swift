@@ -52,7 +52,7 @@ extension BackupSettings {
             throw CommandError("--backup-repository must lie outside the data directory")
         }
         _ = try HostProgram.require("restic")
-        do { try restic.run(["cat", "--no-lock", "config"], patience: .seconds(15)) } catch {
+        do { try restic.ask(["cat", "--no-lock", "config"], patience: .seconds(15)) } catch {
             guard (error as? RepositoryError)?.cause == .wrongPassword else { return }
             throw CommandError("\(error)")
         }

@@ -1,12 +1,19 @@
 /// Why a repository cannot be used, in one line that names the cause and the way out.
 package struct RepositoryError: Error, CustomStringConvertible {
     package enum Cause: Sendable {
-        case wrongPassword, locked, full, absent, damaged, other
+        case wrongPassword, wrongKeys, locked, full, absent, damaged, silent, other
     }
 
     /// Before 0.17, restic exits with 1 whatever the cause. The first match counts.
     private static let signs: [(cause: Cause, phrases: [String])] = [
         (.wrongPassword, ["wrong password"]),
+        (
+            .wrongKeys,
+            [
+                "access key", "signature we calculated", "access denied", "no credentials found",
+                "provided token", "security token",
+            ]
+        ),
         (.locked, ["already locked"]),
         (.full, ["no space left", "quota exceeded", "minimum free"]),
         (.other, ["dial tcp", "denied", "connection reset", "timeout"]),
@@ -38,6 +45,10 @@ package struct RepositoryError: Error, CustomStringConvertible {
         description =
             switch cause {
             case .wrongPassword: "wrong password for \(subject)"
+            case .wrongKeys:
+                "\(subject): \(detail) (check AWS_ACCESS_KEY_ID and AWS_SECRET_ACCESS_KEY, and"
+                    + " what they may do in that bucket)"
+            case .silent: "\(subject) does not answer" + (detail.isEmpty ? "" : ": \(detail)")
             case .locked:
                 "\(subject) is locked (\(detail)); if nothing uses it, run"
                     + " `restic -r \(location) unlock --remove-all`"
@@ -54,7 +65,9 @@ package struct RepositoryError: Error, CustomStringConvertible {
         for (cause, phrases) in Self.signs {
             let line = lines.last { line in phrases.contains { line.lowercased().contains($0) } }
             guard let line else { continue }
-            let lacksData = cause == .absent && !errorText.contains("unable to open config file")
+            let lacksData: Bool =
+                cause == .absent && !errorText.contains("unable to open config file")
+                && !line.contains("<config/")
             self.init(location, lacksData ? .damaged : cause, Self.detail(line))
             self.errorText = errorText
             return
@@ -63,7 +76,23 @@ package struct RepositoryError: Error, CustomStringConvertible {
         self.init(location, .other, line.map(Self.detail) ?? "restic exited with \(status)")
     }
 
+    /// From the warnings of a restic that was ended because it gave no answer.
+    package init(_ location: String, silentAfter errorText: String) {
+        let retry = errorText.split(whereSeparator: \.isNewline).last { $0.contains("retrying") }
+        let found = RepositoryError(location, status: 1, errorText: String(retry ?? ""))
+        let isFinal: Bool =
+            [.absent, .wrongKeys].contains(found.cause)
+            || ["connection refused", "no such host", "x509:"].contains {
+                retry?.contains($0) == true
+            }
+        self = isFinal ? found : RepositoryError(location, .silent, retry.map(Self.detail) ?? "")
+    }
+
+    /// Leaves out the random delay of a retry, so that one cause always has the same text.
     private static func detail(_ line: Substring) -> String {
-        String(line.trimmingPrefix("Fatal: ").prefix(400))
+        let cause: Substring? = line.firstRange(of: "retrying after ").map {
+            line[$0.upperBound...].drop { $0 != " " }.dropFirst()
+        }
+        return String((cause ?? line.trimmingPrefix("Fatal: ")).prefix(400))
     }
 }

@@ -40,7 +40,7 @@ package struct RepositoryListing: Sendable {
 
     /// Takes no lock, so it also reads a repository that is locked, full or read-only. Blocks.
     package init(_ restic: Restic, patience: Duration = .seconds(180)) throws {
-        let result = try restic.run(["snapshots", "--no-lock", "--json"], patience: patience)
+        let result = try restic.ask(["snapshots", "--no-lock", "--json"], patience: patience)
         let all = try JoinCoding.decode(result.output) as [Snapshot]? ?? []
         self.restic = restic
         snapshots = all.filter { $0["martlet"] == Self.formatVersion }

@@ -26,7 +26,7 @@ struct RepositoryWriter: Sendable {
     ///   because a folder that is not mounted must not pass for a new one.
     func prepare(lastWriter: String?) throws {
         do {
-            try restic.run(["unlock"], patience: .seconds(180))
+            try restic.ask(["unlock"])
         } catch let error as RepositoryError where error.cause == .absent {
             if let lastWriter {
                 throw CommandError(
@@ -90,10 +90,12 @@ struct RepositoryWriter: Sendable {
     /// Forgets these backups, and the parts of unfinished ones. It touches no other line and no
     /// snapshot of other programs. Returns what stays.
     ///
-    /// - Parameter manifests: by id, those that can be read.
+    /// - Parameters:
+    ///   - manifests: by id, those that can be read.
+    ///   - strays: nil forgets every part that has no manifest.
     func forget(
         _ ids: [String], of line: String, in listing: RepositoryListing,
-        manifests: [String: RepositoryManifest]
+        manifests: [String: RepositoryManifest], strays: StrayParts?
     ) throws -> RepositoryListing {
         if let gap = listing.gap { throw gap }
         let needed = listing.items.filter { !ids.contains($0.id) }.flatMap {
@@ -103,8 +105,13 @@ struct RepositoryWriter: Sendable {
             }
             return [item.manifest] + manifest.parts.compactMap(listing.snapshot(of:))
         }
+        let finished = Set(listing.items.map(\.name))
+        let spared: [RepositoryListing.Snapshot] = listing.snapshots.filter {
+            guard let name = $0["backup"].flatMap({ BackupName($0) }) else { return false }
+            return !finished.contains(name) && strays?.mayForget(partOf: name.time.seconds) == false
+        }
         let doomed = Set(listing.snapshots.filter { $0["line"] == line }.map(\.id)).subtracting(
-            needed.map(\.id))
+            (needed + spared).map(\.id))
         var rest = doomed.sorted()[...]
         while !rest.isEmpty {
             report("forgetting old backups")

@@ -1,36 +1,12 @@
 package import Backup
 import Basics
-import Crypto
 import Disks
 import Host
 import HostFiles
+import ResticRepair
 
 /// The pieces in which restic stores files. Only the work on a damaged repository needs them.
 extension Restic {
-    struct Blob: Decodable {
-        private enum CodingKeys: String, CodingKey {
-            case id, type, length
-            case plainLength = "uncompressed_length"
-        }
-
-        let id: String
-        let type: String
-        private let length: Int
-        private let plainLength: Int?
-
-        /// Encryption adds 32 bytes.
-        var bytes: Int { max(0, plainLength ?? length &- 32) }
-    }
-
-    private struct Index: Decodable {
-        struct Pack: Decodable {
-            let id: String
-            let blobs: [Blob]
-        }
-
-        let packs: [Pack]?
-    }
-
     private struct Tree: Decodable {
         struct Node: Decodable {
             let content: [String]?
@@ -43,18 +19,16 @@ extension Restic {
         try run(["list", "--no-lock", kind]).outputText.split(separator: "\n").map(String.init)
     }
 
-    func blobs(where isWanted: (_ pack: String, _ blob: String) -> Bool) throws -> [Blob] {
+    private func blobs(among wanted: Set<String>) throws -> [Blob] {
         try ids(of: "index").flatMap { id in
-            let index: Index = try JoinCoding.decode(
+            let index: PackIndex = try JoinCoding.decode(
                 try run(["cat", "--no-lock", "index", id]).output)
-            return (index.packs ?? []).flatMap { pack in
-                pack.blobs.filter { isWanted(pack.id, $0.id) }
-            }
+            return (index.packs ?? []).flatMap(\.blobs).filter { wanted.contains($0.id) }
         }
     }
 
     /// Nil if it is damaged or lost.
-    func content(ofBlob id: String) throws -> Bytes? {
+    private func content(ofBlob id: String) throws -> Bytes? {
         do {
             return try run(["cat", "--no-lock", "blob", id], patience: Self.transferPatience).output
         } catch let error as RepositoryError where error.cause == .damaged { return nil }
@@ -72,8 +46,7 @@ extension Restic {
             throw RepositoryError(location, .damaged, "the list of the archive's pieces is lost")
         }
         var rest = (try JoinCoding.decode(listed) as Tree).nodes.flatMap { $0.content ?? [] }[...]
-        let wanted = Set(rest)
-        let lengths = Dictionary(try blobs { wanted.contains($1) }.map { ($0.id, $0.bytes) }) { $1 }
+        let lengths = Dictionary(try blobs(among: Set(rest)).map { ($0.id, $0.bytes) }) { $1 }
         let folder = scratch + "/restored"
         let total = rest.reduce(UInt64(0)) { $0.saturatingAdd(UInt64(lengths[$1] ?? 0)) }
         if (try? DiskClaim(.download, in: scratch, host: nil).take(total.saturatingAdd(total)))
@@ -91,8 +64,8 @@ extension Restic {
             while buffer.count < length, let more = try file?() { buffer += more }
             let piece = Bytes(buffer.prefix(length))
             buffer.removeFirst(piece.count)
-            let sum = SHA256.hash(data: piece).map { String(Int($0) + 256, radix: 16).dropFirst() }
-            guard let good = sum.joined() == id ? piece : try content(ofBlob: id) else {
+            guard let good = RepositoryFile.id(of: piece) == id ? piece : try content(ofBlob: id)
+            else {
                 throw BackupFile.Gap()
             }
             return good

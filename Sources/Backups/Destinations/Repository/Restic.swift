@@ -3,6 +3,7 @@ import Basics
 import CMartlet
 import Glibc
 import Host
+import ResticRepair
 
 /// Runs restic, 0.14 or later, on one repository. All calls block, and come one at a time.
 package final class Restic: Sendable {
@@ -31,21 +32,56 @@ package final class Restic: Sendable {
         }
     }
 
+    func checkCancellation() throws {
+        if state.withLock({ $0.isCancelled }) { throw CancellationError() }
+    }
+
+    /// Makes this the program that `cancel` interrupts.
+    func interruptOnCancellation(_ pipe: ProgramPipe) { state.withLock { $0.running = pipe } }
+
+    /// The copy of a file in restic's cache, which holds snapshots, indexes and packs of trees.
+    func cached(_ file: RepositoryFile) -> Bytes? {
+        guard let cache = workFolder.map({ $0 + "/cache" }) else { return nil }
+        let path: String = "\(file.folder.rawValue)/\(file.id.prefix(2))/\(file.id)"
+        return (try? Files.directories(in: cache))?.compactMap {
+            try? Files.load("\(cache)/\($0)/\(path)")
+        }.first
+    }
+
     /// Returns the output and the warnings of a command that has succeeded.
     @discardableResult
-    func run(
-        _ arguments: [String], input: Bytes = [], in folder: String? = nil,
-        patience: Duration = deadline
-    ) throws
+    func run(_ arguments: [String], input: Bytes = [], patience: Duration = deadline) throws
         -> HostProgram.Result
     {
-        try running(arguments, .fromProgram(input: input), patience, in: folder) { pipe in
+        try running(arguments, .fromProgram(input: input), patience) { pipe in
             var output: Bytes = []
-            while let piece = try pipe.read() { output += piece }
+            do { while let piece = try pipe.read() { output += piece } } catch {
+                pipe.abandon()
+                // A process that waits for a dead mount does not end, even after SIGKILL.
+                guard !isFolder else { throw error }
+                throw RepositoryError(location, silentAfter: try pipe.finish().errorText)
+            }
             var result = try finish(pipe)
             result.output = output
             return result
         }
+    }
+
+    /// As `run`, for a first command that takes no lock and can be repeated.
+    ///
+    /// restic 0.18 retries for 15 minutes even if the bucket is missing or the keys are wrong. So a
+    /// silent run is ended early to see its warnings, and repeated if they name neither cause.
+    @discardableResult
+    func ask(_ arguments: [String], patience: Duration = .seconds(180)) throws -> HostProgram.Result
+    {
+        for short in [Duration.seconds(4), .seconds(20)] where !isFolder && short < patience {
+            do { return try run(arguments, patience: short) } catch let error as RepositoryError
+                where error.cause == .silent
+            {
+                continue
+            }
+        }
+        return try run(arguments, patience: patience)
     }
 
     /// Gives `body` the output. Its source ends with nil only if restic has succeeded.
@@ -79,10 +115,9 @@ package final class Restic: Sendable {
 
     private func running<Value>(
         _ arguments: [String], _ direction: ProgramPipe.Direction, _ patience: Duration,
-        in folder: String? = nil,
         _ body: (ProgramPipe) throws -> Value
     ) throws -> Value {
-        guard !state.withLock({ $0.isCancelled }) else { throw CancellationError() }
+        try checkCancellation()
         // The password appears in no argument or environment.
         let secret = martlet_memory_file()
         guard secret >= 0 else { throw Files.failure("cannot run", "restic") }
@@ -90,8 +125,8 @@ package final class Restic: Sendable {
         guard unsafe Glibc.write(secret, password, password.utf8.count) == password.utf8.count
         else { throw Files.failure("cannot run", "restic") }
         let process = Files.resolved("/proc/self") ?? "/proc/\(getpid())"
-        var words = ["--unset=RESTIC_PASSWORD_COMMAND", "--unset=RESTIC_REPOSITORY_FILE"]
-        if let folder { words.append("--chdir=\(folder)") }
+        var words: [String] = ResticEnvironment.current.keys
+            .filter { ResticEnvironment.hides($0, from: arguments.first) }.map { "--unset=\($0)" }
         if let workFolder { words.append("TMPDIR=\(workFolder)/scratch") }
         words += [
             try HostProgram.require("restic"), "--repo=\(location)", "--quiet",
@@ -102,7 +137,7 @@ package final class Restic: Sendable {
             "env", words + arguments, named: "the repository \(location)", direction,
             patience: patience, within: Self.deadline)
         defer { pipe.abandon() }
-        state.withLock { $0.running = pipe }
+        interruptOnCancellation(pipe)
         return try body(pipe)
     }
 

@@ -46,6 +46,8 @@ struct RepositoryDestination: BackupDestination {
     let manifests: Locked<[String: RepositoryManifest]>
     /// Nil after a change of the snapshots.
     private let listed: Locked<RepositoryListing?> = Locked(nil)
+    /// The time of the record's newest backup before this turn's first action.
+    private let lastFinished: Locked<Int64?> = Locked(nil)
 
     var record: RepositoryRecord {
         get { published.withLock { $0.record } }
@@ -85,20 +87,17 @@ struct RepositoryDestination: BackupDestination {
     }
 
     func perform(_ action: BackupAction) throws {
+        lastFinished.withLock { $0 = $0 ?? record.newest?.rank.time.seconds ?? .min }
         do {
             switch action {
             case .save: try save()
             case .drop(let ids):
                 let rest = try writer.forget(
                     ids, of: source.maker.line, in: try listing(),
-                    manifests: manifests.withLock { $0 })
+                    manifests: manifests.withLock { $0 }, strays: try strays())
                 listed.withLock { $0 = rest }
-            case .verify(let scope):
-                writer.report("reading backups back")
-                note(try check().read(scope, known: record.catalogue.findings.packs))
-            case .repair:
-                writer.report("repairing the repository")
-                note(try check().repair(scratch: scratch, line: source.maker.line))
+            case .verify(let scope): try verify(scope)
+            case .repair: try repair()
             case .prune: try writer.prune(isFull: !record.failures.isEmpty)
             case .upload: assertionFailure("a repository cannot \(action)")
             }
@@ -115,6 +114,44 @@ struct RepositoryDestination: BackupDestination {
             listed.withLock { $0 = nil }
             throw error
         }
+    }
+
+    /// Nil once the user has given up all damaged backups. What is left of them must go too,
+    /// because it may hold the last of the damage.
+    private func strays() throws -> StrayParts? {
+        let findings: Findings = record.catalogue.findings
+        if findings.fault != nil, findings.damaged.isEmpty, !findings.surveyed.isEmpty {
+            return nil
+        }
+        let times: [Int64] = try listing().items.filter { $0.name.rank.line == source.maker.line }
+            .map(\.name.time.seconds)
+        return StrayParts(
+            lastFinished: max(lastFinished.withLock { $0 } ?? .min, times.dropLast().last ?? .min),
+            now: times.last ?? 0,
+            reachSeconds: try BackupSettings.read(writer.directory).policy(.repository).reachSeconds
+        )
+    }
+
+    /// A repair that has stopped is tried again in place of the daily check.
+    private func verify(_ scope: Reading.Scope) throws {
+        let findings: Findings = record.catalogue.findings
+        let refusal: Substring? = RepositoryRepair.refusal(in: findings.fault)
+        if refusal != nil, case .slice = scope { return try repair() }
+        writer.report("reading backups back")
+        var reading: Reading = try check().read(scope, known: findings.packs)
+        reading.fault? += refusal ?? ""
+        note(reading)
+    }
+
+    private func repair() throws {
+        writer.report("repairing the repository")
+        let repair = RepositoryRepair(
+            restic: writer.restic, host: writer.directory.path, scratch: scratch)
+        let reading: Reading = try repair.run(suspects: record.catalogue.findings.packs) {
+            listed.withLock { $0 = nil }
+            return try check()
+        }
+        note(reading)
     }
 
     private func check() throws -> RepositoryCheck {

@@ -1,0 +1,29 @@
+import Glibc
+
+/// Decides which `RESTIC_*` variables restic gets. A shell may set them for the user's other
+/// backups, where `RESTIC_HOST`, for one, would hide all snapshots of other hosts.
+package enum ResticEnvironment {
+    /// The beginnings of the names that are needed to reach a repository.
+    private static let access: [String] = [
+        "RESTIC_CACERT", "RESTIC_TLS_", "RESTIC_AWS_", "RESTIC_HTTP_", "RESTIC_KEY_HINT",
+        "RESTIC_FEATURES",
+    ]
+    private static let tuning: [String] = ["RESTIC_COMPRESSION", "RESTIC_PACK_SIZE"]
+
+    static var current: [String: String] {
+        var (all, next): ([String: String], Int) = ([:], 0)
+        while let entry = unsafe environ[next] {
+            let text = unsafe String(cString: entry)
+            let name = String(text.prefix { $0 != "=" })
+            all[name] = String(text.dropFirst(name.count + 1))
+            next += 1
+        }
+        return all
+    }
+
+    /// Whether the variable is unset for this command of restic. An unknown `RESTIC_*` always is.
+    package static func hides(_ name: String, from command: String?) -> Bool {
+        let allowed: [String] = access + (["backup", "prune"].contains(command) ? tuning : [])
+        return name.hasPrefix("RESTIC_") && !allowed.contains { name.hasPrefix($0) }
+    }
+}
