@@ -45,7 +45,8 @@ import Glibc
 
     /// Opens `path`, a directory that exists, and clears the reader slots of dead processes.
     public init(path: String, options: Options = Options()) throws(LMDBError) {
-        let changesMap = options.changesMap(of: path)
+        let isInPlace: Bool = !options.isReadOnly && CopyOnWrite.disable(forEnvironment: path)
+        let changesMap = isInPlace && options.changesMap(of: path)
         var created: OpaquePointer?
         try check(unsafe mdb_env_create(&created), "create environment")
         guard let environment = unsafe created else {
@@ -127,6 +128,7 @@ import Glibc
 
     /// Writes a compacted copy of the newest state to `path`, a directory that exists.
     public func copy(to path: String) throws(LMDBError) {
+        CopyOnWrite.disable(in: path)
         try check(unsafe mdb_env_copy2(handle, path, UInt32(MDB_CP_COMPACT)), "copy to \(path)")
     }
 

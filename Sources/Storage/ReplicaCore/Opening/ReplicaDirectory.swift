@@ -1,5 +1,6 @@
 import Basics
 import Glibc
+import LMDB
 
 /// Where things lie in a replica's directory: docs/internals/formats/replica-directory.md.
 public struct ReplicaDirectory: Sendable {
@@ -84,6 +85,7 @@ public struct ReplicaDirectory: Sendable {
     /// Makes what is missing, and removes what a crash left half made.
     public func prepare() throws(ReplicaFailure) {
         for folder in [path, log, snapshots] { try FileSystem.makeDirectory(folder) }
+        CopyOnWrite.disable(in: log)
         // What was received of a snapshot is kept: the next transfer goes on behind it.
         for name in try FileSystem.names(in: snapshots)
         where !name.hasSuffix(".snapshot") && !name.hasSuffix(".incoming") {
