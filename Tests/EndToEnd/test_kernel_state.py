@@ -6,6 +6,7 @@ import pathlib
 import re
 import shutil
 import signal
+import socket
 import tempfile
 import time
 import unittest
@@ -123,6 +124,8 @@ class Repairs(Host):
               "nft add table ip other; nft delete table ip other")
         self.settles()
         self.assertNotRegex(self.log(), "rewriting|restored|not protected")
+        bridge = json.loads(shell(f"ip -j route get {self.a.address}"))[0]["dev"]
+        self.assertEqual(shell(f"cat /proc/sys/net/ipv6/conf/{bridge}/accept_ra"), "0\n")
         self.undoes(
             "; ".join(f"nft list table ip {TABLE}{end}" for end in ("", "-guard", "-policy")),
             f"nft flush map ip {TABLE}-policy ingress", f"nft flush set ip {TABLE} hairpins",
@@ -290,6 +293,31 @@ class HostPorts(PodTools, Wrapped):
         self.serve("later", 8026)
         self.cluster.stop()
         self.assertNotIn("martlet", shell("nft list tables"))
+
+    def test_they_do_not_open_the_loopback_to_pods(self):
+        self.start()
+        listener = self.enterContext(socket.socket(type=socket.SOCK_DGRAM))
+        listener.bind(("0.0.0.0", 40514))
+        listener.settimeout(30)
+        self.create(pod("client", container(IDLE)))
+        self.ready("client")
+        bridge = json.loads(shell("ip -j route get 10.244.1.9"))[0]["dev"]
+        setting = pathlib.Path(f"/proc/sys/net/ipv4/conf/{bridge}/route_localnet")
+
+        def check():
+            # traceroute sends a packet of this size to the port after the given one.
+            for target, size in ("127.0.0.1", "100"), ("10.244.1.1", "300"):
+                self.cluster.kubectl("exec", "client", "--", "busybox", "traceroute", "-nieth0",
+                                     "-m1", "-q1", "-w1", "-p40513", target, size)
+            self.assertGreater(len(listener.recv(999)), 200)
+
+        self.serve("mail", 8025)
+        check()
+        self.cluster.kubectl("delete", "pod", "mail")
+        wait_for("the setting to be off", lambda: setting.read_text() == "0\n")
+        # As the CNI plugin portmap does.
+        setting.write_text("1")
+        check()
 
     def test_saved_rules_of_portmap_expose_no_pod(self):
         require_isolated_root()

@@ -36,9 +36,11 @@ struct HostGuardTests {
             servers: [], pool: pool.uses(in: .ipv4))
     }
 
-    @Test func `Without a pool nothing is filtered`() {
+    @Test func `Without a pool only the loopback is filtered`() {
         #expect(
-            script.filter { $0.hasPrefix("chain") } == ["chain prerouting {", "chain output {"])
+            script.filter { $0.hasPrefix("chain") } == [
+                "chain prerouting {", "chain output {", "chain localnet {",
+            ])
     }
 
     @Test func `Only the owner's ports answer at an address of the pool`() {

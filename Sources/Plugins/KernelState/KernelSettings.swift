@@ -42,6 +42,12 @@ package enum KernelSettings {
         for link in links where family == .ipv4 { set("ipv4/conf/\(link)/forwarding", to: "1") }
     }
 
+    /// Keeps pods from giving the host IPv6 addresses and routes, also in an IPv4 cluster. It does
+    /// nothing if the link is gone or has no IPv6.
+    package static func ignoreRouterAdvertisements(on link: String) {
+        set("ipv6/conf/\(link)/accept_ra", to: "0")
+    }
+
     /// Sets it to 1 unless it is, or throws.
     package static func enable(_ setting: String) throws(KernelError) {
         guard set(setting, to: "1") else {

@@ -13,15 +13,20 @@ package struct HostPorts: Sendable {
     private let table: NftTable
     private let pods: IPNetwork
     private let bridge: String
+    private let usesPortmap: Bool
     /// The host's, while no change of them has been reported.
     private var addresses: [IPAddress]?
     /// What the table was last written for.
     private var served: [PortMapping] = []
 
-    package init(table: TableName, pods: IPNetwork, bridge: String, kernel: KernelReconciler) {
+    package init(
+        table: TableName, pods: IPNetwork, bridge: String, usesPortmap: Bool,
+        kernel: KernelReconciler
+    ) {
         self.table = NftTable(table, kernel: kernel)
         self.pods = pods
         self.bridge = bridge
+        self.usesPortmap = usesPortmap
     }
 
     /// Makes the table serve exactly these mappings. After a failure it serves no others.
@@ -36,22 +41,28 @@ package struct HostPorts: Sendable {
         let script: [String]? = PortMapping.script(
             mappings, table: table.name, pods: pods, hostAddresses: addresses ?? [])
         let writes: Int = await table.writes
+        if script == nil { routeLoopback(false) }
         do { try await table.hold(script, isPoll: pass.isPoll) } catch {
             let isIntact: Bool = await table.isIntact()
             if !isIntact || !served.allSatisfy({ mappings.contains($0) }) {
+                routeLoopback(false)
                 try await table.remove()
             }
             throw error
         }
         served = mappings
-        // Clients on loopback need this.
-        if script != nil, pods.family == .ipv4 {
-            KernelSettings.set("ipv4/conf/\(bridge)/route_localnet", to: "1")
-        }
+        if script != nil { routeLoopback(true) }
         if await table.writes != writes { try await forgetMisledFlows(mappings) }
         if pass.isPoll || pass.topics.contains(.rules) {
             try await onThread { [own = table.name] in try Self.removeStrays(beside: own) }
         }
+    }
+
+    /// Clients on loopback need `route_localnet`, which is safe only beside the table's guard. The
+    /// plugin `portmap` sets it too, possibly for ports that are not known here.
+    private func routeLoopback(_ isOn: Bool) {
+        guard pods.family == .ipv4, isOn || !usesPortmap else { return }
+        KernelSettings.set("ipv4/conf/\(bridge)/route_localnet", to: isOn ? "1" : "0")
     }
 
     /// A saved ruleset can bring back the table of an earlier cluster, whose bridge is gone. Its

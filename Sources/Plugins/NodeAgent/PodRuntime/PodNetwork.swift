@@ -95,6 +95,7 @@ package struct PodNetwork: Sendable {
     package func makeBridge() throws(RuntimeError) {
         guard isIsolated, node.cni == nil else { return }
         var error: Int32 = unsafe martlet_net_bridge(bridge, gateway, prefixLength)
+        KernelSettings.ignoreRouterAdvertisements(on: bridge)
         if error == 0, let own = ipv6Address(matching: gateway) {
             error = unsafe martlet_add_ipv6(0, bridge, own.bytes, 64, nil)
         }

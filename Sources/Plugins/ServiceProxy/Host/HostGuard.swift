@@ -42,7 +42,14 @@ package struct HostGuard: Sendable {
         for hook in ["prerouting", "output"] {
             lines += ["chain \(hook) {", "type nat hook \(hook) priority -150;"] + rules + ["}"]
         }
-        return lines + inputChain(pool) + ["}"]
+        return lines + inputChain(pool) + loopbackChain + ["}"]
+    }
+
+    /// The CNI plugin `portmap` turns `route_localnet` on, and relies on the kubelet for this rule.
+    private var loopbackChain: [String] {
+        guard host.family == .ipv4 else { return [] }
+        let anyLink: String = "ip daddr 127.0.0.0/8 ip saddr != 127.0.0.0/8 iifname != \"lo\" drop"
+        return PortMapping.loopbackGuard(adding: host.hasForeignPodInterfaces ? [anyLink] : [])
     }
 
     /// A Service may use any port of its address from the pool, also on the host that has it. No

@@ -45,7 +45,9 @@ package final class HostPortKeeper: Sendable {
     /// Runs until the task is cancelled.
     func keep(in pods: IPNetwork, _ attachments: Attachments, _ kernel: KernelReconciler) async {
         let table: TableName = network.hostPortTable(pods.family)
-        var ports = HostPorts(table: table, pods: pods, bridge: network.bridge, kernel: kernel)
+        var ports = HostPorts(
+            table: table, pods: pods, bridge: network.bridge, usesPortmap: usesPortmap,
+            kernel: kernel)
         var jumps = PortmapJumps(pods, network: network.bridge, kernel: kernel)
         let lane = Lane()
         lanes.update { $0[pods.family] = lane }

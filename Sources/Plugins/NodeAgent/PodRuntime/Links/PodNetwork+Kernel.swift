@@ -60,6 +60,7 @@ extension PodNetwork {
             if commands.contains(where: { !$0.setsBridgeOption }) {
                 kernel.noteRepair("pods are connected to \(bridge) again")
             }
+            KernelSettings.ignoreRouterAdvertisements(on: bridge)
             if hasPods { try KernelSettings.enableForwarding(.ipv4, on: [bridge]) }
         }
     }
