@@ -13,7 +13,7 @@ import signal
 import threading
 import unittest
 
-from cluster import is_gone, run, wait_for
+from cluster import MARTLET, is_gone, run, wait_for
 from gateway_objects import gateway, install, listener, prefix, route, rule
 from ingress_objects import BACKEND_ADDRESS, IngressCluster, ingress, service
 from network import Upstream
@@ -57,6 +57,14 @@ def broken(item):
 def ingress_class(name, controller):
     return {"apiVersion": "networking.k8s.io/v1", "kind": "IngressClass",
             "metadata": {"name": name}, "spec": {"controller": controller}}
+
+
+class OnePage(Doorman):
+    """A site that has only the page /oauth2/auth."""
+
+    def do_GET(self):
+        self.headers["Cookie"] = "200" if self.path == "/oauth2/auth" else "404"
+        super().do_GET()
 
 
 class Guards(unittest.TestCase):
@@ -139,6 +147,43 @@ class Guards(unittest.TestCase):
         self.cluster.kubectl(*advice()["admin-web"].split())
         wait_for("the new server", lambda: seen()[:3] == guarded[:3])
         wait_for("no faults", lambda: "has lost its rule" not in report.read_text())
+
+    def test_a_site_approves_nobody_before_the_server_has_its_rule(self):
+        page = Backend()
+        page.RequestHandlerClass = OnePage
+        self.addCleanup(page.kill)
+        servers = {"admin": "www.test", "looped": "www.test:80", "staff": "routed.test",
+                   "wiki": "sso.test", "unsure": "page.test"}
+        self.apply(*service("web", [self.web.port]), *service("doorman", [self.doorman.port]),
+                   *service("page", [page.port]), ingress("page", "page"), ingress("www", "web"),
+                   gateway("main", listener("own", self.port, hostname="routed.test")),
+                   route("front", rule("web"), hostnames=[]), ingress("sso", "doorman"),
+                   *(annotated(name, auth_url=f"http://{host}/oauth2/auth")
+                     for name, host in servers.items()))
+
+        def seen(**headers):
+            return list(self.statuses([name + ".test" for name in servers], **headers).values())
+
+        def warnings():
+            return {event["involvedObject"]["name"]: event["reason"]
+                    for event in self.cluster.get_json("events")["items"]
+                    if "rule for all paths" in event["message"]}
+
+        def why():
+            return run([MARTLET, "why", "ingress/unsure-web", "--kubeconfig",
+                        self.cluster.directory + "/kubeconfig"], check=False).out
+
+        wait_for("the site", lambda: ask(self.port, "routed.test")["status"] == 200)
+        self.assertEqual(seen(), [500, 500, 500, 401, 200])
+        self.assertEqual(seen(**SIGNED_IN), [500, 500, 500, 200, 200])
+        closed = dict.fromkeys(["admin-web", "looped-web", "staff-web"], "BackendNotFound")
+        wait_for("the events", lambda: warnings() == closed | {"unsure-web": "RouteUnguarded"})
+        wait_for("the finding", lambda: "may admit clients" in why(), seconds=60)
+        self.apply(*(annotated(name, "doorman", ["/oauth2"]) for name in ("www", "page")),
+                   route("login", rule("doorman", prefix("/oauth2")), hostnames=[]))
+        wait_for("the guards", lambda: seen() == [401] * 5)
+        self.assertEqual(seen(**SIGNED_IN), [200] * 5)
+        wait_for("no finding", lambda: "may admit clients" not in why(), seconds=60)
 
     def test_no_request_gets_through(self):
         chance = random.Random(SEED)

@@ -139,7 +139,7 @@ public struct IngressPlugin: Sendable {
                 ports: [port, tlsPort].compactMap { $0 }))
         let compiler = RouteCompiler(memory: proxy.memory)
         let routeWarnings = Locked<[EventRecord]>([])
-        let pinWarnings = Locked<[EventRecord]>([])
+        let signInWarnings = Locked<[EventRecord]>([])
         let (wakeUps, wake) = AsyncStream<Void>.makeStream(bufferingPolicy: .bufferingNewest(1))
         await withDiscardingTaskGroup { tasks in
             tasks.addTask { await gateways.run(cache: cache) }
@@ -158,15 +158,15 @@ public struct IngressPlugin: Sendable {
                     proxy.postFailures(to: options.faults)
                     options.faults.set(
                         NetworkFault.unusable(among: await secrets.warnings), from: "route secrets")
-                    pinWarnings.withLock { [warnings = postPinFaults()] in $0 = warnings }
+                    signInWarnings.withLock { [warnings = postSignInFaults()] in $0 = warnings }
                     recorder?.flush()
                     wake.yield()
                 }
             }
             tasks.addTask(executorPreference: Pulse.polls) {
                 await report(at: wakeUps) {
-                    let pinned: [EventRecord] = pinWarnings.withLock { $0 }
-                    return await secrets.warnings + routeWarnings.withLock { $0 } + pinned
+                    let signIns: [EventRecord] = signInWarnings.withLock { $0 }
+                    return await secrets.warnings + routeWarnings.withLock { $0 } + signIns
                 }
             }
             tasks.addTask {
@@ -220,13 +220,16 @@ public struct IngressPlugin: Sendable {
         if isLoaded.withLock({ $0 }) { status.withLock { options.reportUse($0.use) } }
     }
 
-    /// Posts the routes that pins close, and returns their warnings.
-    private func postPinFaults() -> [EventRecord] {
-        let warnings: [EventRecord] =
-            proxy.latestRoutes?.pinWarnings(ports: listenerHost.ingressPorts) ?? []
+    /// Posts the routes whose `auth-url` may lead to the wrong backend, and returns their warnings.
+    private func postSignInFaults() -> [EventRecord] {
+        guard let routes: Routes = proxy.latestRoutes else { return [] }
+        let all: [(fault: RouteFault, event: EventRecord)] =
+            routes.pinWarnings(ports: listenerHost.ingressPorts).map { (.closed, $0) }
+            + proxy.catchAlls.warnings(for: routes)
         options.faults.set(
-            warnings.map { NetworkFault(.closed, $0.regarding, $0.message) }, from: "route pins")
-        return warnings
+            all.map { NetworkFault($0.fault, $0.event.regarding, $0.event.message) },
+            from: "route sign-ins")
+        return all.map(\.event)
     }
 
     private func report(at wakeUps: AsyncStream<Void>, _ warnings: () async -> [EventRecord]) async

@@ -36,6 +36,7 @@ final class RouteMonitor: Sendable {
     private static let servedMax: Int = 2_048
     private static let provenMax: Int = 16_384
 
+    let catchAlls: CatchAllVerdicts = CatchAllVerdicts()
     private let state: Locked<State> = Locked(State())
     /// Spares successes the lock while no route fails. It changes only under the lock.
     private let hasFailures: Atomic<Bool> = Atomic(false)

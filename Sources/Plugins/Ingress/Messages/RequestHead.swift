@@ -3,7 +3,7 @@ import HTTP
 package import NIOCore
 
 /// A checked request head, rewritten for a backend.
-package struct RequestHead {
+package struct RequestHead: Sendable {
     /// The complete HTTP/1.1 head to send.
     package private(set) var text: ByteBuffer
     /// Lower case, without port or trailing dot.

@@ -51,6 +51,7 @@ package final class Proxy: Sendable {
         monitor.post(to: board, routes: latestRoutes)
     }
 
+    var catchAlls: CatchAllVerdicts { monitor.catchAlls }
     var latestRoutes: Routes? { routes.newer(than: 0)?.routes }
 
     /// Binds. Clients wait in the kernel's queue until the channel's `autoRead` is switched on.
