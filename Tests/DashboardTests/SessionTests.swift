@@ -12,7 +12,23 @@ struct SessionTests {
     init() throws {
         let clock = Locked<Int64>(0)
         self.clock = clock
-        sessions = Sessions(store: try KeyspaceStore()) { WallTime(seconds: clock.withLock { $0 }) }
+        sessions = Sessions(
+            store: try KeyspaceStore(), trust: .init(authorities: ["old"], wasRotated: false)
+        ) { WallTime(seconds: clock.withLock { $0 }) }
+    }
+
+    @Test func aSignInEndsWhenItsCAIsRetired() async throws {
+        let store = try KeyspaceStore()
+        func server(_ authorities: String...) -> Sessions {
+            Sessions(store: store, trust: .init(authorities: authorities, wasRotated: true))
+        }
+        for maker in [server("old"), server("old", "new"), server("new", "old")] {
+            let code = try await maker.makeLink(ada, token: nil)
+            #expect(try await server("new").redeem(code) == nil)
+            let token = try #require(try await maker.redeem(code))
+            #expect(await server("new", "old\n").authenticate(token) == ada)
+            #expect(await server("new").authenticate(token) == nil)
+        }
     }
 
     @Test func aLinkWorksOnce() async throws {

@@ -14,18 +14,41 @@ public struct Sessions: Sendable {
         var seconds: Int64 { self == .link ? 300 : 8 * 3600 }
     }
 
+    /// The CAs whose client certificates a server accepts.
+    public struct Trust: Sendable {
+        fileprivate let fingerprints: [JSON]
+        private let wasRotated: Bool
+
+        /// Takes each CA's certificate as PEM. `wasRotated` says that a CA has ever been retired.
+        public init(authorities: [String], wasRotated: Bool) {
+            fingerprints = authorities.map { .string(hash($0.filter { !$0.isWhitespace }).hex) }
+            self.wasRotated = wasRotated
+        }
+
+        /// Any CA that was trusted at the sign-in may have issued the user's certificate, so all
+        /// must still be. Releases up to 0.6 did not record them.
+        fileprivate func covers(_ recorded: JSON?) -> Bool {
+            recorded?.elements.allSatisfy { fingerprints.contains($0) } ?? !wasRotated
+        }
+    }
+
     static let tokenPrefix: String = "session."
     /// Per user. A further one replaces the oldest.
     private static let grantsMax: Int = 100
 
     private let store: any Store
     private let identity: StoreIdentity
+    private let trust: Trust
     private let now: @Sendable () -> WallTime
 
-    public init(store: any Store) { self.init(store: store, now: { .now() }) }
+    /// Links and sessions hold only while the CAs under which they were made are in `trust`.
+    public init(store: any Store, trust: Trust) {
+        self.init(store: store, trust: trust, now: { .now() })
+    }
 
-    package init(store: any Store, now: @escaping @Sendable () -> WallTime) {
+    package init(store: any Store, trust: Trust, now: @escaping @Sendable () -> WallTime) {
         self.store = store
+        self.trust = trust
         self.now = now
         identity = StoreIdentity(store)
     }
@@ -38,6 +61,7 @@ public struct Sessions: Sendable {
         var content: JSON = user.json
         content["token"] = token.map(JSON.string)
         content["until"] = end.map(JSON.integer)
+        content["authorities"] = .array(token == nil ? trust.fingerprints : [])
         return try await issue(.link, content)
     }
 
@@ -111,6 +135,7 @@ public struct Sessions: Sendable {
             let box = try ChaChaPoly.SealedBox(combined: stored.value)
             let plain = Bytes(try ChaChaPoly.open(box, using: Self.cipherKey(secret)))
             let json: JSON = try JSON.parse(plain)
+            guard trust.covers(json["authorities"]) else { return nil }
             // A restored store may have lost the sign-out.
             if let cluster = json["cluster"]?.stringValue, try await identity.read() != cluster {
                 return nil

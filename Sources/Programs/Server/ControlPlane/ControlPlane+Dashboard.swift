@@ -13,24 +13,29 @@ import SignIn
 import Store
 
 extension ControlPlane {
-    func acceptDashboardSessions(_ options: inout APIServer.Options) {
-        guard kubernetes.isEnabled(.dashboard) else { return }
-        let sessions = Sessions(store: store)
+    /// Nil if the dashboard is disabled. Each step of a CA rotation restarts the server.
+    func acceptDashboardSessions(_ options: inout APIServer.Options) throws -> Sessions? {
+        guard kubernetes.isEnabled(.dashboard) else { return nil }
+        let steps: Int = (try? Authorities.installed(in: directory).serial) ?? .max
+        let trust = Sessions.Trust(
+            authorities: CertificateFiles.certificates(in: try directory.apiTrust()),
+            wasRotated: steps >= Authorities.Step.allCases.count)
+        let sessions = Sessions(store: store, trust: trust)
         options.authenticators.append { await sessions.authenticate($0) }
+        return sessions
     }
 
-    /// Nil if it is disabled.
-    func dashboard(_ server: APIServer, _ signIn: SignInService?, _ group: any EventLoopGroup)
-        -> DashboardService?
-    {
-        guard kubernetes.isEnabled(.dashboard) else { return nil }
+    func dashboard(
+        _ sessions: Sessions, _ server: APIServer, _ signIn: SignInService?,
+        _ group: any EventLoopGroup
+    ) -> DashboardService {
         var report = StoreReport(store: store, snapshotFolder: snapshotFolder) { [directory] in
             try? await Self.status(of: $0, directory, group)
         }
         report.backups = { [directory, store] in try await Self.backups(directory, store) }
         return DashboardService(
             clusterName: clusterName,
-            sessions: Sessions(store: store), report: report, authorizer: server.access.authorizer,
+            sessions: sessions, report: report, authorizer: server.access.authorizer,
             signIn: signIn, authenticate: { try await server.access.authenticate(token: $0) })
     }
 

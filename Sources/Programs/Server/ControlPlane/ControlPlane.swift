@@ -72,7 +72,7 @@ struct ControlPlane {
         options.tunnels.serverName =
             try HostSettings.read(directory)?.ownServer?.name ?? replica.name
         if let count = kubernetes.idleTunnels { options.tunnels.idleMax = count }
-        acceptDashboardSessions(&options)
+        let sessions: Sessions? = try acceptDashboardSessions(&options)
         let server = APIServer(store: store, cache: cache, options: options)
         api.withLock { $0 = server }
         let join: JoinService? = try await joinService(server)
@@ -87,7 +87,7 @@ struct ControlPlane {
             services.routes.append(join.route)
             services.routes.append { health.route(for: $0, cache) }
         }
-        if let pages = dashboard(server, signIn, group) { services.routes.append(pages.route) }
+        if let sessions { services.routes.append(dashboard(sessions, server, signIn, group).route) }
         let port = try await HTTPServer.start(
             host: join == nil ? replica.host : "0.0.0.0", port: replica.apiPort,
             tls: try CertificateFiles.server(
