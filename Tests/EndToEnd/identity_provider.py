@@ -49,8 +49,8 @@ class Key:
             self.public = {"kty": "RSA", "n": encode(bytes.fromhex(modulus)), "e": "AQAB"}
         self.public["kid"] = self.id
 
-    def sign(self, claims):
-        content = encode({"alg": self.algorithm, "kid": self.id}) + "." + encode(claims)
+    def sign(self, claims, header=None):
+        content = (header or encode({"alg": self.algorithm, "kid": self.id})) + "." + encode(claims)
         padding = ["-sigopt", "rsa_padding_mode:pss", "-sigopt", "rsa_pss_saltlen:digest"]
         raw = openssl(
             "dgst",

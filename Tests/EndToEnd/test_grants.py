@@ -173,6 +173,8 @@ class Grants(PodTools, unittest.TestCase):
             stream.wait()
             if stream.name.startswith(WATCH) and "websocket" in stream.name:
                 self.assertEqual(stream.received[-4:], b"\x88\x02\x03\xe8", "no close frame")
+            elif "websocket" in stream.name:
+                self.assertIn(b"the stream was cut: the token was revoked", stream.received)
         for program in programs:
             program.wait(25)
         self.assertEqual([bob.client(replica).get(MAPS) for replica in (1, 2, 3)], [401] * 3)
@@ -252,6 +254,19 @@ class Grants(PodTools, unittest.TestCase):
 
 
 class Records(unittest.TestCase):
+    def test_a_sign_in_outlives_a_restart_but_not_its_ca(self):
+        cluster = Cluster(replicas=1, nodes=0, flags=FLAGS)
+        self.addCleanup(cluster.close)
+        cluster.up()
+        old = sign_in(cluster, Client(cluster, admin=True))
+        cluster.stop()
+        cluster.up()
+        self.assertEqual(Client(cluster, old).get(MAPS), 200)
+        run([MARTLET, "certificate", "rotate-ca", "--pause=0", "--data-dir", cluster.directory],
+            timeout=300)
+        new = sign_in(cluster, Client(cluster, admin=True))
+        self.assertEqual([Client(cluster, token).get(MAPS) for token in (old, new)], [401, 200])
+
     def test_neither_a_prune_nor_an_edit_changes_a_grant(self):
         cluster = Cluster(replicas=1, nodes=0)
         self.addCleanup(cluster.close)

@@ -34,6 +34,8 @@ public final class ConnectionPass: @unchecked Sendable {
     private var handlerBytes: Int = 0
     /// Whether it has lost its room in the tariff's pool. It is about to close, and sends no more.
     private(set) var isEvicted: Bool = false
+    /// Whether `cut` has begun. Only the reason for it is still written.
+    private(set) var isCut: Bool = false
 
     /// Nil if the port has no pool.
     init?(_ channel: any Channel, _ limits: HTTPLimits, peer: PeerIdentity?) {
@@ -118,7 +120,9 @@ public final class ConnectionPass: @unchecked Sendable {
     /// Closes the socket beneath TLS. A close through TLS starts a timer, which would keep the
     /// connection's buffers for five seconds after its claim has ended.
     func cut() {
-        guard let channel else { return }
+        guard let channel, !isCut else { return }
+        isCut = true
+        channel.announceCut("the server's memory for this user's connections is used up")
         let tls = try? channel.pipeline.syncOperations.context(
             handlerType: NIOSSLServerHandler.self)
         if let tls { tls.close(promise: nil) } else { channel.close(promise: nil) }

@@ -8,6 +8,7 @@ public final class HTTPResponseWriter: Sendable {
         var status: Int?
         var hasFinished = false
         var isCancelled = false
+        var cutReason: String?
         var onCancel: [@Sendable () -> Void] = []
         var waiter: CheckedContinuation<Void, any Error>?
     }
@@ -113,8 +114,12 @@ public final class HTTPResponseWriter: Sendable {
         if gone { callback() }
     }
 
-    package func cancel() {
+    /// Why the server has cancelled the request. Nil if it has not, or if the client has left.
+    package var cutReason: String? { state.withLock { $0.cutReason } }
+
+    package func cancel(because reason: String? = nil) {
         let (callbacks, waiter) = state.withLock {
+            $0.cutReason = $0.cutReason ?? reason
             $0.isCancelled = true
             let result = ($0.onCancel, $0.waiter)
             $0.onCancel = []

@@ -73,7 +73,9 @@ final class HTTPServerCore: Sendable {
             channel.eventLoop.execute {
                 switch connection {
                 case .http2(let connection): connection.drain()
-                case .http1(let handler): handler.drain()
+                case .http1(let handler):
+                    channel.announceCut("the server is shutting down")
+                    handler.drain()
                 }
             }
             let deadline = NIODeadline.now() + .seconds(limits.drainSeconds)

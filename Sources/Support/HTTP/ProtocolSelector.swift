@@ -75,6 +75,7 @@ final class ProtocolSelector: ChannelInboundHandler, RemovableChannelHandler {
     private func close(_ channel: any Channel, at seconds: Int64) {
         let left: Int64 = min(seconds - WallTime.now().seconds, 3650 * 86_400)
         let expiry: Scheduled<Void> = channel.eventLoop.scheduleTask(in: .seconds(max(0, left))) {
+            channel.announceCut("the client certificate has expired")
             channel.closeAtOnce()
         }
         channel.closeFuture.whenComplete { _ in expiry.cancel() }

@@ -53,4 +53,8 @@ public protocol ExternalAccess: Sendable {
     func authenticate(_ token: String, audiences: [String]) async throws(APIError) -> (
         user: UserInfo, audiences: [String]
     )?
+
+    /// Whether a token that `authenticate` once accepted has reached its own expiry time, while the
+    /// party that vouched for it is still configured. It does not verify the token.
+    func hasMerelyExpired(_ token: String) -> Bool
 }

@@ -40,6 +40,27 @@ public struct AccessControl: Sendable {
         try await authenticate(token, audiences: [TokenClaims.issuer]).user
     }
 
+    /// Throws 401 with the cause if an open request must end, whose token was valid at its start.
+    ///
+    /// With `outlivesExpiry`, the mere expiry of a ServiceAccount's or an identity provider's token
+    /// is no cause.
+    public func confirm(token: String, outlivesExpiry: Bool) async throws(APIError) {
+        guard !tokens.isOwn(token) else {
+            _ = try await tokens.authenticate(token, now: .now(), allowsExpired: outlivesExpiry)
+            return
+        }
+        func isExcused() -> Bool { outlivesExpiry && external?.hasMerelyExpired(token) == true }
+        if isExcused() { return }
+        do { _ = try await authenticate(token: token) } catch {
+            guard error.code == 401 else { throw error }
+            // It may have expired during the check.
+            if isExcused() { return }
+            throw APIError(
+                code: 401, reason: "Unauthorized",
+                message: "Unauthorized: the token or sign-in is no longer accepted")
+        }
+    }
+
     private func authenticate(
         _ token: String, audiences: [String]
     ) async throws(APIError) -> (user: UserInfo, audiences: [String]) {

@@ -158,6 +158,14 @@ public final class SignInService: ExternalAccess {
         return nil
     }
 
+    public func hasMerelyExpired(_ token: String) -> Bool {
+        guard let claims: JSON = WebToken(token)?.claims,
+            let expiry: Double = claims["exp"]?.doubleValue,
+            expiry <= Double(WallTime.now().seconds), let url: String = claims["iss"]?.stringValue
+        else { return false }
+        return webhook != nil || authentication.issuer(url) != nil
+    }
+
     /// Nil unless the token names a configured issuer.
     func user(ofIDToken text: String) async throws(SignInFailure) -> UserInfo? {
         let rules: AuthenticationRules = authentication

@@ -50,11 +50,16 @@ public final class TokenService: Sendable {
     }
 
     /// Returns the token's user and those of `audiences` that it is for. Throws 401 with the cause.
+    ///
+    /// `allowsExpired` applies only to a ServiceAccount's token, because a grant ends at its time.
     public func authenticate(
-        _ token: String, audiences: [String] = [TokenClaims.issuer], now: WallTime
+        _ token: String, audiences: [String] = [TokenClaims.issuer], now: WallTime,
+        allowsExpired: Bool = false
     ) async throws(APIError) -> (user: UserInfo, audiences: [String]) {
         guard let entry = verify(token) else { throw invalid("was not signed by this cluster") }
-        guard now.seconds < entry.claims.expiry ?? .max else { throw invalid("has expired") }
+        guard
+            now.seconds < entry.claims.expiry ?? .max || allowsExpired && entry.claims.grant == nil
+        else { throw invalid("has expired") }
         guard now.seconds + Self.leewaySeconds >= entry.claims.issuedAt else {
             throw invalid("is not valid yet")
         }
@@ -82,6 +87,9 @@ public final class TokenService: Sendable {
         }
         return (entry.user, matching)
     }
+
+    /// Whether this cluster has signed the token, which need not be valid any more.
+    package func isOwn(_ token: String) -> Bool { verify(token) != nil }
 
     /// A token that was valid, and what has to stay as it was for it to remain so.
     public struct Standing: Sendable {

@@ -10,16 +10,24 @@ import Tokens
 /// Each credential is checked once a second, however many requests have it. The transport sees to
 /// the expiry of certificates.
 final class CredentialMonitor: Sendable {
+    struct Token: Hashable, Sendable {
+        let text: String
+        /// See `AccessControl.confirm`.
+        let outlivesExpiry: Bool
+    }
+
+    typealias Ending = @Sendable (_ reason: String) -> Void
+
     enum Credential: Hashable, Sendable {
         case certificate(PeerIdentity)
-        case token(String)
+        case token(Token)
 
         /// Nil for an anonymous request.
-        init?(_ head: HTTPRequestHead) {
+        init?(_ head: HTTPRequestHead, outlivesExpiry: Bool = false) {
             if let peer: PeerIdentity = head.peer, !peer.commonName.isEmpty {
                 self = .certificate(peer)
             } else if let token: String = head.headers.bearerToken {
-                self = .token(token)
+                self = .token(Token(text: token, outlivesExpiry: outlivesExpiry))
             } else {
                 return nil
             }
@@ -32,7 +40,7 @@ final class CredentialMonitor: Sendable {
     }
 
     private struct Holder: Sendable {
-        var endings: [UInt64: @Sendable () -> Void] = [:]
+        var endings: [UInt64: Ending] = [:]
         /// While this holds, the token needs no other check.
         var standing: TokenService.Standing?
         var isBeingChecked: Bool = false
@@ -59,7 +67,7 @@ final class CredentialMonitor: Sendable {
     }
 
     /// Calls `end` at most once, from any thread. Release the ticket when the request is over.
-    func follow(_ credential: Credential, end: @escaping @Sendable () -> Void) -> Ticket {
+    func follow(_ credential: Credential, end: @escaping Ending) -> Ticket {
         let (number, wasRunning): (UInt64, Bool) = state.withLock { state in
             defer { state.isRunning = true }
             state.tickets += 1
@@ -91,7 +99,8 @@ final class CredentialMonitor: Sendable {
             if holders.isEmpty { return }
             for (credential, holder) in holders {
                 switch credential {
-                case .certificate(let peer): if isRevoked(peer) { end(credential) }
+                case .certificate(let peer):
+                    if isRevoked(peer) { end(credential, "the certificate was revoked") }
                 case .token(let token): examine(token, holder)
                 }
             }
@@ -99,10 +108,10 @@ final class CredentialMonitor: Sendable {
     }
 
     /// A check that may wait gets a task, so that a slow webhook delays no other credential.
-    private func examine(_ token: String, _ holder: Holder) {
+    private func examine(_ token: Token, _ holder: Holder) {
         if let standing = holder.standing, access.tokens.holds(standing, now: .now()) { return }
         guard holder.unconfirmedRounds < Self.unconfirmedRoundsMax else {
-            return end(.token(token))
+            return end(.token(token), "the server cannot confirm that the token is still valid")
         }
         update(token) { $0.unconfirmedRounds += 1 }
         guard !holder.isBeingChecked else { return }
@@ -110,20 +119,22 @@ final class CredentialMonitor: Sendable {
         Task { await self.check(token) }
     }
 
-    private func check(_ token: String) async {
+    private func check(_ token: Token) async {
         defer { update(token) { $0.isBeingChecked = false } }
         do throws(APIError) {
-            _ = try await access.authenticate(token: token)
-            let isGrant: Bool = try await access.tokens.confirmIfGrant(token)
+            try await access.confirm(token: token.text, outlivesExpiry: token.outlivesExpiry)
+            let isGrant: Bool = try await access.tokens.confirmIfGrant(token.text)
             let standing: TokenService.Standing? =
-                isGrant ? nil : access.tokens.standing(token, now: .now())
+                isGrant ? nil : access.tokens.standing(token.text, now: .now())
             update(token) { ($0.standing, $0.unconfirmedRounds) = (standing, 0) }
         } catch {
-            if error.code == 401 { end(.token(token)) }
+            if error.code == 401 {
+                end(.token(token), String(error.message.trimmingPrefix("Unauthorized: ")))
+            }
         }
     }
 
-    private func update(_ token: String, _ change: @Sendable (inout Holder) -> Void) {
+    private func update(_ token: Token, _ change: @Sendable (inout Holder) -> Void) {
         state.withLock { state in
             guard var holder: Holder = state.holders[.token(token)] else { return }
             change(&holder)
@@ -131,9 +142,9 @@ final class CredentialMonitor: Sendable {
         }
     }
 
-    private func end(_ credential: Credential) {
+    private func end(_ credential: Credential, _ reason: String) {
         guard let holder: Holder = state.withLock({ $0.holders.removeValue(forKey: credential) })
         else { return }
-        for ending in holder.endings.values { ending() }
+        for ending in holder.endings.values { ending(reason) }
     }
 }

@@ -13,7 +13,9 @@ final class MonitoredReceiver: HTTPRequestReceiver {
         _ monitor: CredentialMonitor
     ) {
         self.monitor = monitor
-        ticket = CredentialMonitor.Credential(head).map { monitor.follow($0) { stream.reset() } }
+        ticket = CredentialMonitor.Credential(head).map {
+            monitor.follow($0) { _ in stream.reset() }
+        }
         inner = handler.handle(head, stream)
     }
 

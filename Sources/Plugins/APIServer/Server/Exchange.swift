@@ -141,16 +141,19 @@ final class Exchange: HTTPRequestReceiver, @unchecked Sendable {
 
     /// From now on, the request ends when its credential does. Call it while the head has that.
     func monitorCredential() {
-        guard ticket == nil, let credential = CredentialMonitor.Credential(request.head) else {
-            return
-        }
+        // A client cannot resume an exec, attach or port-forward with a renewed token.
+        let outlivesExpiry: Bool = info.connection.map { $0 != .proxy } ?? false
+        guard ticket == nil,
+            let credential = CredentialMonitor.Credential(
+                request.head, outlivesExpiry: outlivesExpiry)
+        else { return }
         // A watch ends as at its timeout, so that a client with a renewed token just goes on.
         let endsInOrder: Bool = info.verb == "watch"
         // A WebSocket stays open for its close frame.
         let keepsClient: Bool = endsInOrder && !isRoutedElsewhere && request.head.asksForWebSocket
-        ticket = entrance.credentials.follow(credential) {
+        ticket = entrance.credentials.follow(credential) { reason in
             if !endsInOrder { self.stream.reset() }
-            self.cancel(isClientGone: !keepsClient)
+            self.cancel(isClientGone: !keepsClient, because: reason)
         }
     }
 
@@ -249,13 +252,13 @@ final class Exchange: HTTPRequestReceiver, @unchecked Sendable {
         } while run()
     }
 
-    private func cancel(isClientGone: Bool) {
+    private func cancel(isClientGone: Bool, because reason: String? = nil) {
         let now: Control = control.withLock {
             $0.isCancelled = true
             $0.isClientGone = $0.isClientGone || isClientGone
             return $0
         }
-        if isClientGone { now.writer?.cancel() }
+        if isClientGone { now.writer?.cancel(because: reason) }
         now.task?.cancel()
         body?.abandon()
     }

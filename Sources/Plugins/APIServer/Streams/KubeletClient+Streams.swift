@@ -25,7 +25,7 @@ extension KubeletClient {
         let process: any RuntimeChannels =
             try await stream("/\(path)?" + options.joined(separator: "&")).command(streams)
         defer { process.close() }
-        let client: ByteStream = try await Self.accept(session.handshake, head, writer)
+        let client: ByteStream = try await Self.accept(.command, session.handshake, head, writer)
         defer { client.close() }
         await session.run(on: client) { process }
     }
@@ -35,17 +35,19 @@ extension KubeletClient {
     ) async throws {
         let url: StreamingURL = stream("/portForward/\(pod.namespace)/\(pod.name)")
         let session = try PortForwardSession(head.headers, ports: ports) { try await url.port($0) }
-        let client: ByteStream = try await Self.accept(session.handshake, head, writer)
+        let client: ByteStream = try await Self.accept(
+            .portForward(ports: ports.count), session.handshake, head, writer)
         defer { client.close() }
         await session.run(on: client)
     }
 
     private static func accept(
-        _ handshake: Handshake, _ head: HTTPRequestHead, _ writer: HTTPResponseWriter
+        _ kind: SessionKind, _ handshake: Handshake, _ head: HTTPRequestHead,
+        _ writer: HTTPResponseWriter
     ) async throws -> ByteStream {
         var headers: HTTPHeaders = handshake.headers
         headers["upgrade"] = head.headers["upgrade"]
-        return try await .upgrade(writer, headers: headers)
+        return try await .upgrade(writer, headers: headers, session: kind)
     }
 }
 

@@ -32,7 +32,7 @@ extension ResourceService {
         }
     }
 
-    /// The agent speaks WebSocket or SPDY with the client. This server only copies bytes.
+    /// The agent speaks WebSocket or SPDY with the client. This server copies its frames.
     private func upgrade(
         _ part: Subresource, _ context: RequestContext, _ writer: HTTPResponseWriter
     )
@@ -71,7 +71,8 @@ extension ResourceService {
         defer { agent.close() }
         var headers: HTTPHeaders = Handshake.tunnelled(agreed)
         headers["upgrade"] = name
-        try await ByteStream.upgrade(writer, headers: headers)
+        let kind: SessionKind = part == .portForward ? .portForward(ports: ports.count) : .command
+        try await ByteStream.upgrade(writer, headers: headers, session: kind)
             .splice(to: agent, isWebSocket: name.lowercased() == "websocket")
     }
 

@@ -14,7 +14,7 @@ package final class SPDYConnection: Sendable {
         case reset(UInt32)
     }
 
-    private enum Control: UInt16 {
+    enum Control: UInt16 {
         case open = 1, reply = 2, reset = 3, ping = 6, goAway = 7, headers = 8
     }
 
@@ -85,11 +85,15 @@ package final class SPDYConnection: Sendable {
 
     /// Nil ends this side of the stream.
     func send(_ bytes: ByteBuffer?, on id: UInt32) async throws {
+        try await stream.write(Self.dataFrame(bytes, on: id))
+    }
+
+    static func dataFrame(_ bytes: ByteBuffer?, on id: UInt32) -> ByteBuffer {
         let length: Int = bytes?.readableBytes ?? 0
         var frame: ByteBuffer = ByteBufferAllocator().buffer(capacity: length + 8)
         frame.writeMultipleIntegers(id, bytes == nil ? Self.lastFlag : UInt32(length))
         if let bytes { frame.writeImmutableBuffer(bytes) }
-        try await stream.write(frame)
+        return frame
     }
 
     private func readFrame(upTo count: Int) async throws -> ByteBuffer {

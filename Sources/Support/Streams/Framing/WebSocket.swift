@@ -7,7 +7,7 @@ import NIOWebSocket
 ///
 /// Frames are read in pieces. NIO's decoder buffers whole frames, and clients send a file as one.
 public final class WebSocket: DuplexStream {
-    private enum Opcode: UInt8 {
+    enum Opcode: UInt8 {
         case continuation = 0, text = 1, binary = 2, close = 8, ping = 9, pong = 10
     }
 
@@ -91,12 +91,15 @@ public final class WebSocket: DuplexStream {
         return HTTPError(.protocolViolation, reason)
     }
 
-    private func send(_ opcode: Opcode, _ payload: ByteBuffer) async throws {
+    func send(_ opcode: Opcode, _ payload: ByteBuffer) async throws {
         let wasClosing: Bool = isClosing.withLock { isClosing in
             defer { isClosing = isClosing || opcode == .close }
             return isClosing
         }
-        if wasClosing { return }
+        if !wasClosing { try await stream.write(Self.frame(opcode, payload)) }
+    }
+
+    static func frame(_ opcode: Opcode, _ payload: ByteBuffer) -> ByteBuffer {
         let length: Int = payload.readableBytes
         var frame: ByteBuffer = ByteBufferAllocator().buffer(capacity: length + 10)
         frame.writeInteger(0x80 | opcode.rawValue)
@@ -108,6 +111,6 @@ public final class WebSocket: DuplexStream {
             frame.writeMultipleIntegers(UInt8(127), UInt64(length))
         }
         frame.writeImmutableBuffer(payload)
-        try await stream.write(frame)
+        return frame
     }
 }

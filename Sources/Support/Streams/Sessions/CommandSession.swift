@@ -25,6 +25,20 @@ public struct CommandStreams: Sendable {
 
 /// The Status object that ends a command.
 enum CommandStatus {
+    /// Goes ahead of the status as soon as a SPDY session starts. client-go takes an empty error
+    /// stream for success, but fails on incomplete JSON, so it also notices a killed server.
+    static let padding: ByteBuffer = ByteBuffer(string: " ")
+
+    static func version(of subprotocol: String) -> Int {
+        Int(subprotocol.dropFirst().prefix(1)) ?? 1
+    }
+
+    /// Before version 4 only a failure is reported, as text.
+    static func encode(_ status: JSON, version: Int) -> ByteBuffer? {
+        let text: String? = version >= 4 ? status.description : status["message"]?.stringValue
+        return text.map { ByteBuffer(string: $0) }
+    }
+
     static func exited(_ code: Int) -> JSON {
         if code == 0 { return ["metadata": [:], "status": "Success"] }
         let cause: JSON = ["reason": "ExitCode", "message": .string(String(code))]
@@ -85,10 +99,13 @@ public struct CommandSession: Sendable {
         let client = SPDYChannels(stream, isServer: true)
         let expected: [UInt8] = streams.channels.filter { $0 != ChannelID.resize || version >= 3 }
         try await withTimeout(milliseconds: 30_000) { try await client.accept(expected) }
+        if version >= 4 {
+            try await client.send(ChannelMessage(ChannelID.status, CommandStatus.padding))
+        }
         return client
     }
 
-    private var version: Int { Int(handshake.subprotocol.dropFirst().prefix(1)) ?? 1 }
+    private var version: Int { CommandStatus.version(of: handshake.subprotocol) }
 
     private func copyInput(from client: any Channels, to process: any Channels) async throws {
         while let message = try await client.receive() {
@@ -120,10 +137,8 @@ public struct CommandSession: Sendable {
     }
 
     private func end(_ client: any ClientChannels, _ status: JSON) async throws {
-        // Before version 4 only a failure is reported, as text.
-        let text: String? = version >= 4 ? status.description : status["message"]?.stringValue
-        if let text {
-            try await client.send(ChannelMessage(ChannelID.status, ByteBuffer(string: text)))
+        if let bytes: ByteBuffer = CommandStatus.encode(status, version: version) {
+            try await client.send(ChannelMessage(ChannelID.status, bytes))
         }
         try await client.finish()
         try await linger()

@@ -18,7 +18,7 @@ public struct LogSession: Sendable {
     ) async throws {
         var headers: HTTPHeaders = handshake.headers
         headers["upgrade"] = "websocket"
-        let stream: ByteStream = try await .upgrade(writer, headers: headers)
+        let stream: ByteStream = try await .upgrade(writer, headers: headers, session: .log)
         let socket = WebSocket(stream)
         await race({ await socket.drain() }, { try await copy(next, to: socket) })
         stream.close()

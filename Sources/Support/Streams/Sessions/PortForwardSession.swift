@@ -7,7 +7,7 @@ public struct PortForwardSession: Sendable {
     public typealias Connect = @Sendable (UInt16) async throws -> any RuntimeChannels
 
     static let subprotocol: String = "portforward.k8s.io"
-    private static let tunnelled: String = "SPDY/3.1+" + subprotocol
+    static let tunnelled: String = "SPDY/3.1+" + subprotocol
     private static let connectionsMax: Int = 1000
 
     public let handshake: Handshake

@@ -39,13 +39,20 @@ package final class WebSocketChannels: ClientChannels {
 
     package func send(_ message: ChannelMessage) async throws {
         guard let bytes = message.bytes else { return }
+        let (opcode, payload) = Self.encode(bytes, on: message.channel, isBase64: isBase64)
+        try await socket.send(opcode, payload)
+    }
+
+    static func encode(_ bytes: ByteBuffer, on channel: UInt8, isBase64: Bool)
+        -> (WebSocket.Opcode, ByteBuffer)
+    {
         if isBase64 {
-            let prefix = String(UnicodeScalar(message.channel &+ UInt8(ascii: "0")))
-            return try await socket.write(text: prefix + Base64.encode(bytes.readableBytesView))
+            let prefix = String(UnicodeScalar(channel &+ UInt8(ascii: "0")))
+            return (.text, ByteBuffer(string: prefix + Base64.encode(bytes.readableBytesView)))
         }
-        var payload = ByteBuffer(integer: message.channel)
+        var payload = ByteBuffer(integer: channel)
         payload.writeImmutableBuffer(bytes)
-        try await socket.write(payload)
+        return (.binary, payload)
     }
 
     func sendHeartbeat() async throws { try await socket.sendHeartbeat() }

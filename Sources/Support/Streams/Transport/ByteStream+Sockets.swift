@@ -22,18 +22,24 @@ extension ByteStream {
         return (try await adopt(channel), stream)
     }
 
-    /// Responds with 101 Switching Protocols and takes over the connection.
-    public static func upgrade(_ writer: HTTPResponseWriter, headers: HTTPHeaders) async throws
-        -> ByteStream
-    {
+    /// Responds with 101 Switching Protocols and takes over the connection. With a `session`, the
+    /// client gets a failure and its reason if the connection is closed before that session's end.
+    public static func upgrade(
+        _ writer: HTTPResponseWriter, headers: HTTPHeaders, session: SessionKind? = nil
+    ) async throws -> ByteStream {
         var head: String = "HTTP/1.1 101 Switching Protocols\r\nConnection: Upgrade\r\n"
         for field in headers where field.name != "connection" {
             head += "\(field.name): \(field.value)\r\n"
         }
         return try await writer.takeConnection { [head] channel in
             let stream = ByteStream()
-            try stream.install(on: channel)
             channel.writeAndFlush(ByteBuffer(string: head + "\r\n"), promise: nil)
+            if let session {
+                let tracker = SessionTracker(session, response: headers)
+                try channel.pipeline.syncOperations.addHandler(
+                    CutReporter(tracker, stream: stream, writer: writer))
+            }
+            try stream.install(on: channel)
             writer.onCancel { [weak stream] in stream?.close() }
             return stream
         }
