@@ -4,6 +4,9 @@ private let stray: String = "service/web spec.ports [{port: 80, protocol: TCP, t
 private let stranded: String =
     "persistentvolume/disk metadata.annotations {volume.kubernetes.io/selected-node: gone, "
     + "pv.kubernetes.io/provisioned-by: martlet.io/local-path}"
+private let lostOnNode: String =
+    stranded.replacing("gone", with: "one")
+    + "; node/one metadata.annotations {martlet.io/lost-volumes: "
 private let failedRun: String = """
     cronjob/nightly spec {}; job/a metadata.ownerReferences \(owner("CronJob", "nightly"))
     \(condition("job/a", "Failed", true))
@@ -35,6 +38,7 @@ let mistakes: [(cause: String, edits: String)] = [
     ("ClaimPending new", unbound),
     ("ClaimLost data", "persistentvolumeclaim/data status.phase Lost"),
     ("ClaimStranded data", "\(stranded); \(unplaced)\(condition("pod/p", "PodScheduled", false))"),
+    ("ClaimDataMissing data", lostOnNode + "'other,persistentvolume/disk'}"),
     ("VolumeFailed old", "persistentvolume/old status.phase Failed"),
     ("NodeNotReady one", condition("node/one", "Ready", false)),
     (
@@ -137,6 +141,7 @@ let mistakes: [(cause: String, edits: String)] = [
 
 /// Edits that break nothing.
 let harmless: [String] = [
+    lostOnNode + "other}",
     "", "pod/p", "pod/p metadata.deletionTimestamp NEW; \(exited(143))",
     "\(unplaced)pod/p metadata.creationTimestamp NEW; \(condition("pod/p", "PodScheduled", false))",
     "\(unplaced)pod/p spec.schedulingGates [{name: a}]; pod/p status null",

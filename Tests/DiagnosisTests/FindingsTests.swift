@@ -54,7 +54,7 @@ struct FindingsTests {
         #expect(
             Set(names(all.filter { $0.fault == .cluster })) == [
                 "NodeNotReady one", "NodePressure one", "ClaimStranded data", "NoSandbox web",
-                "NetworkNotReady web", "MissingService guard",
+                "NetworkNotReady web", "MissingService guard", "ClaimDataMissing data",
             ])
     }
 

@@ -42,8 +42,11 @@ extension ClusterHealth {
                 let names = Set(faults.nodes.map(\.metadata.name))
                 problems += layout.nodes.filter { !names.contains($0) }
                     .map { "\($0) is not registered" }
-            } else if area == .volumes, let advice = await advice(forStranded: faults[area]) {
-                problems = advice
+            } else if area == .volumes {
+                let missing = faults[area].filter { $0.reason == "ClaimDataMissing" }
+                let stranded = faults[area].filter { $0.reason != "ClaimDataMissing" }
+                problems = await advice(forStranded: stranded) ?? stranded.map(\.message)
+                problems += missing.map { "\($0.message); \($0.nextStep)" }
             }
             checks.append(Check(area.rawValue, problems, else: faults.summary(area)))
         }

@@ -23,6 +23,10 @@ package struct HostSettings: Codable, Sendable {
     package var mtu: Int64 = 1_500
     /// That interface, whose address the host follows.
     package var interface: String?
+    /// The prefix length of the node's address, and that interface's other addresses, at the latest
+    /// start or move.
+    package var prefixLength: Int64?
+    package var otherAddresses: [IPAddress]?
     package var apiPort: UInt16 = 6443
     /// The address of the API that moves between the servers.
     package var apiAddress: IPAddress?

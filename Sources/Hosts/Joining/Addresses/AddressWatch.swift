@@ -8,11 +8,15 @@ import Supervisor
 package struct AddressWatch {
     /// A network manager that restarts takes an address away for a moment.
     private static let patienceMilliseconds: UInt64 = 3_000
+    /// If the lost address returns within this time, its successor was probably a virtual IP.
+    private static let returnMilliseconds: UInt64 = 3_600_000
 
     private let directory: DataDirectory
     private let isFixed: Bool
     private let interface: String
     private var address: IPAddress
+    private var succession: AddressSuccession
+    private var former: (address: IPAddress, prefixLength: Int64?, until: MonotonicTime)?
     private var nextLook: MonotonicTime?
     private var lastProblem: String = ""
 
@@ -22,11 +26,16 @@ package struct AddressWatch {
         self.isFixed = isFixed
         interface = host.interface ?? ""
         address = host.identity.address
+        succession = AddressSuccession(
+            prefixLength: host.prefixLength, others: host.otherAddresses ?? [])
     }
 
     /// True if the data directory now has another address, so that its processes must restart.
     package mutating func hasMoved(now: MonotonicTime) -> Bool {
-        guard !HostAddress.isAssigned(address) else {
+        guard let assigned: Set<IPAddress> = HostAddress.assigned() else { return false }
+        let returned: HostAddress? = returnedAddress(among: assigned, now: now)
+        guard returned != nil || !assigned.contains(address) else {
+            succession.observe(others: assigned.subtracting([address]), now: now)
             (nextLook, lastProblem) = (nil, "")
             return false
         }
@@ -35,7 +44,13 @@ package struct AddressWatch {
         nextLook = now.advanced(milliseconds: Self.patienceMilliseconds)
         guard hasWaited else { return false }
         do {
-            let found: HostAddress = try move()
+            guard !isFixed else { throw CommandError("restart it with another --node-ip") }
+            let found: HostAddress =
+                try returned ?? HostAddress.successor(on: interface, by: succession)
+            try move(to: found)
+            let until: MonotonicTime = now.advanced(milliseconds: Self.returnMilliseconds)
+            former = returned == nil ? (address, succession.prefixLength, until) : nil
+            succession.prefixLength = found.prefixLength
             say("this host has moved from \(address) to \(found.address)")
             (address, nextLook) = (found.address, nil)
             return true
@@ -47,18 +62,27 @@ package struct AddressWatch {
         }
     }
 
-    private func move() throws -> HostAddress {
-        guard !isFixed else { throw CommandError("restart it with another --node-ip") }
-        guard let found = HostAddress.first(on: interface),
-            var host = try HostSettings.read(directory)
-        else { throw CommandError("\(interface) has no other") }
+    /// The address from which the host has lately moved, if the interface has it again as it was.
+    private mutating func returnedAddress(among assigned: Set<IPAddress>, now: MonotonicTime)
+        -> HostAddress?
+    {
+        guard let old = former, now < old.until, assigned.contains(old.address) else { return nil }
+        let found: HostAddress? = HostAddress(old.address)
+        if found?.interface == interface, found?.prefixLength == old.prefixLength { return found }
+        former = nil
+        return nil
+    }
+
+    private func move(to found: HostAddress) throws {
+        guard var host = try HostSettings.read(directory) else {
+            throw CommandError("\(directory.hostPath) is missing")
+        }
         let network: NetworkSettings = try NetworkSettings.read(directory)
         for range in [network.clusterRange, network.serviceRange]
         where range.contains(found.address) {
             throw CommandError("\(found.address) is in the cluster's range \(range)")
         }
-        host.identity.address = found.address
-        host.mtu = found.mtu
+        found.record(in: &host)
         if let old = host.ipv6Address, HostLink.holding(old) == nil {
             host.ipv6Address = HostLink.holding(found.address)?.ipv6Addresses.first ?? old
         }
@@ -69,6 +93,5 @@ package struct AddressWatch {
         if host.identity.role == .server {
             try ClusterPKI(directory, now: .now()).issueAll(for: layout, now: .now())
         }
-        return found
     }
 }

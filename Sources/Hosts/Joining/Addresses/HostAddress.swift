@@ -3,12 +3,14 @@ import CMartlet
 import Documents
 import Glibc
 import Host
+import HostFiles
 
 /// The address at which other hosts reach this one.
 package struct HostAddress {
     let address: IPAddress
     let mtu: Int64
     let interface: String
+    let prefixLength: Int64?
 
     /// Nil if no interface has the address.
     package init?(_ address: IPAddress) {
@@ -18,23 +20,55 @@ package struct HostAddress {
         self.address = address
         self.mtu = mtu
         interface = link["ifname"]?.stringValue ?? ""
+        prefixLength = link["addr_info"]?.elements.compactMap { $0["prefixlen"]?.intValue }.first
     }
 
-    /// The first global address of an interface; nil if it has none. One that the host only
-    /// announces is marked as deprecated.
-    static func first(on interface: String) -> HostAddress? {
+    /// The global addresses of an interface. Those that Martlet only announces are marked as
+    /// deprecated, and are left out.
+    private static func candidates(on interface: String) -> [AddressSuccession.Candidate] {
         query(["address", "show", "dev", interface, "scope", "global"])
             .flatMap { $0["addr_info"]?.elements ?? [] }.filter { $0["deprecated"] != true }
-            .compactMap { IPAddress($0["local"]?.stringValue ?? "") }.first
-            .flatMap { HostAddress($0) }
+            .compactMap { (entry: JSON) -> AddressSuccession.Candidate? in
+                guard let address = IPAddress(entry["local"]?.stringValue ?? ""),
+                    let length: Int64 = entry["prefixlen"]?.intValue
+                else { return nil }
+                // A point-to-point link's own address is always a /32.
+                return AddressSuccession.Candidate(
+                    address, prefixLength: length,
+                    isDynamic: entry["dynamic"] == true || entry["address"] != nil)
+            }
+    }
+
+    /// The interface's address that replaces a lost one. Throws with the remedy if there is none.
+    static func successor(on interface: String, by rule: AddressSuccession) throws(CommandError)
+        -> HostAddress
+    {
+        let all: [AddressSuccession.Candidate] = candidates(on: interface)
+        if let found = rule.successor(among: all).flatMap({ HostAddress($0) }) { return found }
+        guard !all.isEmpty else {
+            throw CommandError("\(interface) has no IPv4 address; to use another, pass --node-ip")
+        }
+        let list: String = all.map(\.address.description).joined(separator: ", ")
+        throw CommandError(
+            "\(interface) has only \(list), which may be another program's virtual IP; to use it"
+                + " anyway, pass --node-ip")
+    }
+
+    /// Makes this the host's address, and notes what `AddressSuccession` needs once it is lost.
+    func record(in host: inout HostSettings) {
+        host.identity.address = address
+        (host.mtu, host.interface, host.prefixLength) = (mtu, interface, prefixLength)
+        host.otherAddresses = Self.candidates(on: interface).map(\.address).filter { $0 != address }
     }
 
     static func exists(interface: String) -> Bool { unsafe if_nametoindex(interface) != 0 }
 
-    /// Whether an interface has the address. It runs no program, so it can be asked often.
-    static func isAssigned(_ address: IPAddress) -> Bool {
+    /// The addresses of all interfaces, or nil if they cannot be read. It runs no program, so it
+    /// can be asked often.
+    static func assigned() -> Set<IPAddress>? {
+        var all: Set<IPAddress> = []
         var list: UnsafeMutablePointer<ifaddrs>?
-        guard unsafe getifaddrs(&list) == 0 else { return true }
+        guard unsafe getifaddrs(&list) == 0 else { return nil }
         defer { unsafe freeifaddrs(list) }
         var next = unsafe list
         while let entry = unsafe next?.pointee {
@@ -42,9 +76,9 @@ package struct HostAddress {
             guard let found = unsafe entry.ifa_addr, unsafe found.pointee.sa_family == AF_INET
             else { continue }
             let own = unsafe UnsafeRawPointer(found).loadUnaligned(as: sockaddr_in.self)
-            if IPAddress(v4: own.sin_addr.s_addr.bigEndian) == address { return true }
+            all.insert(IPAddress(v4: own.sin_addr.s_addr.bigEndian))
         }
-        return false
+        return all
     }
 
     /// The source of packets to the server, else to the default gateway, else the first address.

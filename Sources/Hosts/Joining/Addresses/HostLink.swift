@@ -9,13 +9,19 @@ package struct HostLink {
     package let mtu: Int64
     private let addresses: [JSON]
 
-    /// The IPv6 addresses that other machines can rely on.
+    /// The IPv6 addresses that other machines can rely on. A static /128 comes last, because it may
+    /// be another program's virtual IP.
     package var ipv6Addresses: [IPAddress] {
         let passing: [String] = ["temporary", "deprecated", "dadfailed"]
-        return addresses.filter { entry in
+        let usable: [JSON] = addresses.filter { entry in
             entry["family"] == "inet6" && entry["scope"] == "global"
                 && passing.allSatisfy { entry[$0] != true }
-        }.compactMap { IPAddress($0["local"]?.stringValue ?? "") }
+        }
+        func isSingle(_ entry: JSON) -> Bool {
+            entry["prefixlen"]?.intValue == 128 && entry["dynamic"] != true
+        }
+        return (usable.filter { !isSingle($0) } + usable.filter(isSingle))
+            .compactMap { IPAddress($0["local"]?.stringValue ?? "") }
     }
 
     /// Nil if no interface has the address.

@@ -27,10 +27,9 @@ extension HostSetup {
         if let old = remembered?.identity.address, let found = HostAddress(old) { return found }
         // An interface that is late at boot must not move the host to another network.
         if let name = remembered?.interface, HostAddress.exists(interface: name) {
-            guard let found = HostAddress.first(on: name) else {
-                throw CommandError("\(name) has no IPv4 address; to use another, pass --node-ip")
-            }
-            return found
+            let rule = AddressSuccession(
+                prefixLength: remembered?.prefixLength, others: remembered?.otherAddresses ?? [])
+            return try HostAddress.successor(on: name, by: rule)
         }
         guard let found = HostAddress.detect(server: options.server?.host) else {
             throw CommandError("this host has no IPv4 address besides loopback; see --node-ip")

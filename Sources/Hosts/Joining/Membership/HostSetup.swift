@@ -43,14 +43,12 @@ package struct HostSetup {
         if changesRole { host.identity.role = options.role }
         if isNew || changesRole { host.identity.isWitness = options.isWitness ? true : nil }
         if !isNew { try checkUnchanged() }
-        host.identity.address = found.address
+        found.record(in: &host)
         host.identity.storePort = options.storePort ?? host.identity.storePort
         if !options.labels.isEmpty { host.identity.labels = options.labels }
         if !options.taints.isEmpty { host.identity.taints = options.taints }
         host.externalAddress = options.externalAddress
         host.externalIPv6Address = options.externalIPv6Address
-        host.mtu = found.mtu
-        host.interface = found.interface
         host.apiPort = options.apiPort ?? host.apiPort
         if let address = options.apiAddress { host.apiAddress = address }
         if !options.tlsNames.isEmpty { host.tlsNames = options.tlsNames }

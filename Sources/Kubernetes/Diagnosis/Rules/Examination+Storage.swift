@@ -98,6 +98,16 @@ extension Examination {
                         "ClaimUnreachable", claim, "has its data on \(node), which is not Ready",
                         next: "bring that host back", sources: [ObjectID(volume), node],
                         fault: .cluster), under: cause)
+            } else if let lost = view[node]?.annotation("martlet.io/lost-volumes"),
+                lost.split(separator: ",").contains(volume.uid[...])
+            {
+                report(
+                    Finding(
+                        "ClaimDataMissing", claim, "has no data on \(node), so no pod can use it",
+                        evidence: [
+                            "its directory is gone, or another machine now has the node's name"
+                        ], next: "put the directory back, or run \(Self.restore(claim))",
+                        sources: [ObjectID(volume), node], fault: .cluster))
             }
             return
         }

@@ -63,6 +63,7 @@ package final class VolumeReclaimer: Sendable {
             group.addTask { await self.sweepAfterChanges(warn) }
             group.addTask { await self.expire() }
             group.addTask { await self.reportEmptyings() }
+            group.addTask { await self.reportLosses() }
         }
     }
 
@@ -244,6 +245,20 @@ package final class VolumeReclaimer: Sendable {
             guard !Task.isCancelled else { return }
             seen = emptyings.value
             try? await report.publish()
+        }
+    }
+
+    private func reportLosses() async {
+        var losses = LostVolumeReport(storage)
+        // A node without volumes has nothing to report, and costs the servers no request.
+        await known.wait { !$0.volumes.isEmpty }
+        while !Task.isCancelled {
+            let current: Known = known.value
+            var pause: UInt64 = Self.retryMilliseconds
+            if (try? await losses.update(Array(current.volumes.values))) != nil {
+                pause = losses.hasMissing ? 1_000 : 60_000
+            }
+            await known.wait(milliseconds: pause) { $0.version != current.version }
         }
     }
 
