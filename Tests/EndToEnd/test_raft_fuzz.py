@@ -104,6 +104,30 @@ class SteeringTests(FuzzTools, unittest.TestCase):
         self.assertEqual(done.code, 1)
         self.assertRegex(done.out, r"^bounds: .*states=100\n\d+ states, .*: not finished")
 
+    def test_a_search_says_what_it_covered(self):
+        done = self.fuzz("--exhaust --bounds voters=5,learners=0,changes=0,heartbeats=0")
+        _, covered, missed, excluded, verdict = done.out.splitlines()
+        self.assertEqual((covered, missed), ("covered: nothing", "never reached: a second leader"))
+        self.assertRegex(excluded, "^outside the bounds: a committed write, .*a member change$")
+        self.assertRegex(verdict, "finished, ok, but never reached a second leader$")
+
+    def test_seeds_say_what_they_covered(self):
+        *_, covered, missed, _ = self.fuzz("--seed 5 --only pause --replicas 1").out.splitlines()
+        self.assertEqual(covered, "covered: a committed write")
+        self.assertRegex(missed, "^never reached: a second leader, an overwritten entry, a crash")
+
+    def test_the_planted_bug_never_passes(self):
+        for line, code, verdict in [
+            ("--exhaust", 129, "lost write: 1/2 was acknowledged to a client"),
+            ("--no-shrink", 129, r"lost write: operation \d+ was acknowledged .* power cut"),
+            ("--exhaust --bounds changes=0", 1, "the planted bug cannot happen"),
+            ("--seed 5 --only pause --replicas 1", 1, "the planted bug never happened"),
+        ]:
+            with self.subTest(line):
+                done = self.fuzz(f"--plant-bug {line}", check=False)
+                self.assertRegex(done.out.splitlines()[-1], verdict)
+                self.assertEqual(done.code, code)
+
     def test_a_full_disk_is_an_error(self):
         done = self.fuzz("--seed 1 --steps 1 --history /dev/full", check=False)
         self.assertEqual(done.code, 74)
@@ -192,6 +216,24 @@ class ReportTests(FuzzTools, unittest.TestCase):
                       page.inner_text("#replicas"))
         page.locator("#chart").click(position={"x": 80, "y": 5})
         self.assertIn("1\tleader, term 1\t1/1\t", page.inner_text("#replicas"))
+
+    def test_the_picture_of_a_lost_write(self):
+        text = self.fuzz("--exhaust --plant-bug --report run.html", check=False).out
+        page = self.open()
+        capture(page, "raft-fuzz-lost-write")
+
+        def titles(kind):
+            return page.locator(f"#chart .{kind} title").all_text_contents()
+
+        arrivals = re.findall(r"member (\d) gets from (\d) in term \d: (.*?)(?:, and ack|\n)", text)
+        self.assertCountEqual(titles("message"), [
+            f"Member {sender} to member {receiver}: {body}" for receiver, sender, body in arrivals])
+        step, victim = re.search(r"(\d+)\. member (\d) loses power", text).groups()
+        self.assertEqual(titles("crash"),
+                         [f"Step {step}: member {victim} loses power and restarts without 1/2"])
+        self.assertRegex("".join(titles("stalled")), f"^Member {victim}: .* to step {step}$")
+        self.assertIn("1/2 acknowledged", page.text_content("#chart"))
+        self.assertNotIn("replica", page.inner_text("body").lower())
 
     def test_violation(self):
         """This build has no bug to find, so the violation is put into a clean seed's page."""

@@ -8,6 +8,8 @@ struct Campaign {
         var seed: UInt64
         var code: Int32
         var text: String
+
+        var isLostWrite: Bool { text.hasPrefix("correctness: lost write") }
     }
 
     let first: UInt64
@@ -18,6 +20,8 @@ struct Campaign {
     var arguments: [String] = []
     /// Whether nothing was left out of the seeds: then what can happen has to.
     var isWhole = false
+    /// Then a seed has to fail.
+    var hasPlantedBug: Bool = false
     var showsProgress: Bool = false
     /// Seeds that one process runs.
     var seedsPerProcess: UInt64 = 25
@@ -130,8 +134,10 @@ struct Campaign {
             print("seed \(failure.seed) broke \(failure.text)")
             return failure.code
         }
+        for line in sum.coverage.milestones.lines() { print(line) }
         let mustHaveAll = isWhole && sorted.count >= Coverage.seedsForAll
-        let missing = mustHaveAll ? sum.coverage.missing : []
+        var missing: [String] = mustHaveAll ? sum.coverage.missing : []
+        if hasPlantedBug { missing.append("the planted bug never happened") }
         guard missing.isEmpty else {
             print(
                 "\(sorted.count) seeds from \(first) are good, but prove too little: "

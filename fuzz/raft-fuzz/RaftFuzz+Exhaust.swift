@@ -1,48 +1,56 @@
 import ArgumentParser
 import Basics
+import Glibc
 import Simulator
 
 extension RaftFuzz {
-    /// Runs `--exhaust`. The last line is the verdict.
-    func runSearch(_ settings: Worker.Settings) throws -> ExitCode {
-        let search: StateSearch
-        do throws(Steering.Refusal) {
-            search = StateSearch(
-                try SearchBounds(bounds.joined(separator: ",")), hasPlantedBug: plantBug)
-        } catch {
-            throw ValidationError(error.description)
+    /// What is searched without `--bounds`. Together they reach every `Milestone`.
+    private static let scopes: [String] = [
+        "learners=0,changes=0,heartbeats=1,entries=1,crashes=1,stalls=2,snapshots=1",
+        "learners=0,changes=0,heartbeats=1,entries=1,snapshots=1,duplicates=1,messages=2",
+        "learners=0,changes=0,entries=2,window=1,messages=2",
+        "learners=0,changes=0,heartbeats=1,entries=1,reads=1,messages=2",
+        "learners=0,changes=0,heartbeats=0,terms=3,timeouts=2,entries=1,crashes=1,messages=2",
+        "learners=1,changes=1,crashes=1",
+        "voters=5,learners=0,changes=0,heartbeats=1,entries=1,messages=2",
+    ]
+
+    /// Runs `--exhaust` in a child process, and returns the exit code.
+    func runSearch(_ settings: Worker.Settings) throws -> Int32 {
+        let lists: [String] = bounds.isEmpty ? Self.scopes : [bounds.joined(separator: ",")]
+        let scopes: [SearchBounds]
+        do { scopes = try lists.map { try SearchBounds($0) } } catch {
+            throw ValidationError("\(error)")
         }
-        let files = try SeedFiles(report: report, history: nil)
-        announce("bounds: \(search.bounds)")
-        let start: MonotonicTime = .now()
-        var seconds: UInt64 { MonotonicTime.now().milliseconds(since: start) / 1000 }
-        var figures: String { "\(search.stateCount) states, depth \(search.depth), \(seconds) s" }
-        let verdict: StateSearch.Verdict = search.run {
-            ProgressLine.show(figures)
-            return seconds / 60 < minutes ?? .max
+        guard let calls = RaftCalls(descriptor: callsFile, fatal: fatalCall) else {
+            print("crash: cannot map a file in /dev/shm: errno \(errno)")
+            return ExitCode.crash.rawValue
         }
-        ProgressLine.clear()
-        var code: ExitCode = .ok
-        let words: [String] = ["raft-fuzz --exhaust --bounds \(search.bounds)"] + settings.arguments
-        do {
-            try files.write { search.page(verdict, command: words.joined(separator: " ")) }
-        } catch {
-            complain("Error: \(error)")
-            code = .unwritten
+        guard callsFile != nil else { return superviseSearch(calls) }
+        let campaign = SearchCampaign(
+            scopes: scopes, minutes: minutes, settings: settings, calls: calls,
+            files: try SeedFiles(report: report, history: nil))
+        return campaign.run().rawValue
+    }
+
+    private func superviseSearch(_ calls: RaftCalls) -> Int32 {
+        var hidden: [String] = ["--calls-file", "\(calls.descriptor)"]
+        var lastFatal: Int = 0
+        fflush(nil)
+        while let process = OwnProcess(arguments: hidden + CommandLine.arguments.dropFirst()) {
+            let (code, signal) = process.wait()
+            guard signal != 0 else { return code }
+            guard [SIGILL, SIGTRAP, SIGABRT].contains(signal), calls.current > lastFatal else {
+                let advice: String =
+                    signal == SIGKILL ? "; if memory ran out, lower the bounds" : ""
+                print("crash: signal \(signal) ended the search\(advice)")
+                return code
+            }
+            lastFatal = calls.current
+            hidden += ["--fatal-call", "\(lastFatal)"]
+            Self.complain("Raft crashed; searching again for the path to that step")
         }
-        switch verdict {
-        case .finished:
-            print("\(figures): finished, ok")
-            return code
-        case .unfinished:
-            print("\(figures): not finished, no violation so far")
-            return .uncovered
-        case .broken(let violation):
-            print("the shortest path, after member 1 was elected in term 1:")
-            for (number, step) in zip(1..., search.steps) { print("  \(number). \(step)") }
-            for line in search.lastState { print(line) }
-            print("\(figures): broke \(violation)")
-            return ExitCode(violation.kind)
-        }
+        print("crash: cannot start a worker process: errno \(errno)")
+        return ExitCode.crash.rawValue
     }
 }

@@ -13,8 +13,9 @@ struct RaftFuzz: ParsableCommand {
             Each seed deterministically simulates 1 to 7 replicas with clients and watchers, under \
             network faults, crashes, power cuts, disk faults and clock drift. See \
             docs/internals/simulator.md for the checks. Exit codes: 0 ok, 1 a fault was never \
-            exercised in 1,000 or more seeds or in a seed that asked for it, or a search did not \
-            finish, 64 bad arguments, 74 a file was not written, 127 crash, \
+            exercised in 1,000 or more seeds or in a seed that asked for it, a search did not \
+            finish, or the planted bug was not found, \
+            64 bad arguments, 74 a file was not written, 127 crash, \
             128 liveness violation, 129 correctness violation.
             """)
 
@@ -27,7 +28,7 @@ struct RaftFuzz: ParsableCommand {
     @Option(help: "Run further seeds, or search, for this many minutes.") var minutes: UInt64?
     @Option(help: "Run only this seed.") var seed: UInt64?
     @Flag(help: "Start at a random seed.") var random: Bool = false
-    @Flag(help: "Visit every state of Raft within --bounds, instead of running seeds.")
+    @Flag(help: "Visit every state of Raft in several small scopes, or within --bounds.")
     var exhaust: Bool = false
     @Option(help: .init("Bounds of --exhaust, such as voters=2,crashes=1.", valueName: "list"))
     var bounds: [String] = []
@@ -59,6 +60,9 @@ struct RaftFuzz: ParsableCommand {
     #endif
     @Option(help: "Number of worker processes.") var workers: Int = RaftFuzz.workersUsual
     @Flag(help: .hidden) var worker = false
+    /// Both are for the process that searches; see `RaftCalls`.
+    @Option(help: .private) var callsFile: Int32?
+    @Option(help: .private) var fatalCall: [Int] = []
 
     private var first: UInt64 { seed ?? firstSeed ?? 1 }
     private var count: UInt64 { seed == nil ? seeds ?? 200 : 1 }
@@ -92,19 +96,19 @@ struct RaftFuzz: ParsableCommand {
     /// These combinations are no errors, so that `--seed N` can be added to a campaign's command.
     private func noteOverrides() {
         if seed != nil, firstSeed != nil || seeds ?? 1 != 1 {
-            complain("Warning: --seed overrides --first-seed and --seeds")
+            Self.complain("Warning: --seed overrides --first-seed and --seeds")
         }
-        if seed != nil, random { complain("Warning: --seed overrides --random") }
-        if minutes != nil, seeds != nil { complain("Warning: --minutes overrides --seeds") }
+        if seed != nil, random { Self.complain("Warning: --seed overrides --random") }
+        if minutes != nil, seeds != nil { Self.complain("Warning: --minutes overrides --seeds") }
     }
 
     /// Prints at once, so that the line survives an interrupted run.
-    func announce(_ line: String) {
+    static func announce(_ line: String) {
         print(line)
         fflush(nil)
     }
 
-    func complain(_ line: String) {
+    static func complain(_ line: String) {
         _ = unsafe write(STDERR_FILENO, line + "\n", line.utf8.count + 1)
     }
 
@@ -140,15 +144,15 @@ struct RaftFuzz: ParsableCommand {
                 unsafe Mutant.active = general
                 unsafe RaftMutant.active = ofRaft
                 settings.mutant = ["--mutant", "\(mutant)"]
-                print("\(Mutant.marker), mutant \(mutant): \(chosen)")
+                if callsFile == nil { print("\(Mutant.marker), mutant \(mutant): \(chosen)") }
             }
         #endif
         if worker { Glibc.exit(Worker.run(first: first, count: count, settings)) }
-        if exhaust { Glibc.exit(try runSearch(settings).rawValue) }
+        if exhaust { Glibc.exit(try runSearch(settings)) }
         noteOverrides()
         if random, seed == nil {
             firstSeed = .random(in: 1...min(9_999_999_999, .max - count))
-            announce("starting at --first-seed \(first)")
+            Self.announce("starting at --first-seed \(first)")
         }
         Glibc.exit(runCampaign(settings, try SeedFiles(report: report, history: history)))
     }
@@ -160,6 +164,7 @@ struct RaftFuzz: ParsableCommand {
             settings.steering.arguments.isEmpty && settings.mutant.isEmpty && !plantBug
             && steps >= Self.stepsUsual
         campaign.arguments = settings.arguments + (trace ? ["--trace"] : [])
+        campaign.hasPlantedBug = plantBug
         campaign.showsProgress = !trace
         let milliseconds = campaign.run()
         var fileCode: ExitCode = .ok
@@ -168,7 +173,7 @@ struct RaftFuzz: ParsableCommand {
                 seed: campaign.failure?.seed ?? first, settings,
                 crashes: campaign.failure?.code == ExitCode.crash.rawValue)
         } catch {
-            complain("Error: \(error)")
+            Self.complain("Error: \(error)")
             fileCode = .unwritten
         }
         if let failure = campaign.failure {

@@ -16,7 +16,9 @@ enum Shrinking {
             var campaign = Campaign(first: failure.seed, count: 1, minutes: nil, processes: 1)
             campaign.arguments = smaller.arguments
             _ = campaign.run()
-            guard campaign.failure?.code == failure.code else { return false }
+            guard let again = campaign.failure, again.code == failure.code,
+                again.isLostWrite == failure.isLostWrite
+            else { return false }
             smallest = smaller
             return true
         }

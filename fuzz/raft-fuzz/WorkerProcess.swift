@@ -4,7 +4,7 @@ import Simulator
 /// A running worker and what it printed.
 final class WorkerProcess {
     let seeds: Range<UInt64>
-    private let process: pid_t
+    private let process: OwnProcess
     let output: Int32
     /// The beginning of a line.
     private var text: [UInt8] = []
@@ -18,21 +18,9 @@ final class WorkerProcess {
         var pipe: [Int32] = [0, 0]
         guard unsafe Glibc.pipe(&pipe) == 0 else { return nil }
         for end in pipe { _ = fcntl(end, F_SETFD, FD_CLOEXEC) }
-        var actions = unsafe posix_spawn_file_actions_t()
-        unsafe posix_spawn_file_actions_init(&actions)
-        defer { unsafe posix_spawn_file_actions_destroy(&actions) }
-        unsafe posix_spawn_file_actions_adddup2(&actions, pipe[1], 1)
-        let words =
-            ["raft-fuzz", "--worker", "--first-seed", "\(first)", "--seeds", "\(count)"]
-            + arguments
-        var vector: [UnsafeMutablePointer<CChar>?] = unsafe words.map { unsafe strdup($0) }
-        unsafe vector.append(nil)
-        defer { unsafe vector.forEach { unsafe free($0) } }
-        var process: pid_t = 0
-        let code = unsafe posix_spawn(
-            &process, "/proc/self/exe", &actions, nil, vector, environ)
-        Glibc.close(pipe[1])
-        guard code == 0 else {
+        defer { Glibc.close(pipe[1]) }
+        let words: [String] = ["--worker", "--first-seed", "\(first)", "--seeds", "\(count)"]
+        guard let process = OwnProcess(arguments: words + arguments, output: pipe[1]) else {
             Glibc.close(pipe[0])
             return nil
         }
@@ -59,17 +47,15 @@ final class WorkerProcess {
 
     /// Ends the process without a result.
     func cancel() {
-        kill(process, SIGKILL)
+        kill(process.id, SIGKILL)
         _ = wait()
     }
 
     /// Waits for the end. Returns the exit code, or 127 if a signal ended the process.
     func wait() -> Int32 {
         Glibc.close(output)
-        var status: Int32 = 0
-        while unsafe waitpid(process, &status, 0) < 0, errno == EINTR {}
-        ScratchDirectory.remove("/dev/shm/" + Worker.scratchName(process))
-        return status & 0x7f == 0 ? status >> 8 & 0xff : ExitCode.crash.rawValue
+        defer { ScratchDirectory.remove("/dev/shm/" + Worker.scratchName(process.id)) }
+        return process.wait().code
     }
 
     /// What was said of each seed that began; empty for one that did not end, and for the first one

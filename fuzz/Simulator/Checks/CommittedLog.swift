@@ -11,6 +11,7 @@ public struct CommittedLog {
         public var command: Command
         /// The highest term any replica had when it was first applied.
         var committedIn: UInt64
+        var changesKeys: Bool = false
     }
 
     /// Events that became visible together.
@@ -114,6 +115,7 @@ public struct CommittedLog {
         let before = model.revision
         _ = model.apply(command)
         if !model.events.isEmpty {
+            items[items.count - 1].changesKeys = true
             groups.append(
                 Group(first: before + 1, last: model.revision, events: model.events))
         }

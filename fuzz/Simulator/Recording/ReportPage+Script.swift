@@ -1,4 +1,4 @@
-/// The script of the page, in three parts of one module. Times are microseconds.
+/// The script of the page, in several parts of one module. Times are microseconds.
 extension ReportPage {
     /// The run, and the words for what is in it.
     static let wording: String = #"""
@@ -17,7 +17,10 @@ extension ReportPage {
         // A bad history is found at the end of the run, but is about an earlier operation.
         const culprit =
           operations[run.violation?.message.match(/(?:no place for \[|^operation )(\d+):/)?.[1]];
-        const brokenAt = culprit?.end ?? run.end;
+        const lostWrite =
+          operations[run.violation?.message.match(/^lost write: operation (\d+)/)?.[1]];
+        const brokenAt = run.path ? run.steps * 1e6 : culprit?.end ?? run.end;
+        const [noun, nouns] = run.path ? ["member", "Members"] : ["replica", "Replicas"];
 
         const seconds = (time, digits = 3) =>
           run.path ? `step ${Math.min(run.steps, Math.floor(time / 1e6))}`
@@ -79,7 +82,7 @@ extension ReportPage {
             ({ ...cut, text: `network: ${cut.links.length ? cutText(cut) : "all links work"}` })),
           ...lanes.flatMap((lane, i) => lane
             .filter((state, n) => /leader|down|paused/.test(state.name + lane[n - 1]?.name))
-            .map(state => ({ time: state.time, text: `replica ${i + 1}: ${stateText(state)}` }))),
+            .map(state => ({ time: state.time, text: `${noun} ${i + 1}: ${stateText(state)}` }))),
         ].sort((a, b) => a.time - b.time);
         """#
 
@@ -122,7 +125,8 @@ extension ReportPage {
         }
 
         function drawAxis(bottom) {
-          const least = Math.max(run.path ? 1e6 : 0, (view.end - view.time) * 80 / (width - left));
+          const least = Math.max(run.path ? 1e6 : 0,
+            (view.end - view.time) * (run.path ? 55 : 80) / (width - left));
           const power = 10 ** Math.floor(Math.log10(least));
           const step = power * [1, 2, 5, 10].find(factor => factor * power >= least);
           const digits = Math.max(0, 6 - Math.floor(Math.log10(step)));
@@ -133,9 +137,9 @@ extension ReportPage {
           }
         }
 
-        function drawChart() {
-          const bottom = 122 + 38 * lanes.filter(lane => lane.length).length + 20 * clients.length;
-          const name = (text, y) => shape(chart, "text", { x: 0, y }, text);
+        const name = (text, y) => shape(chart, "text", { x: 0, y }, text);
+
+        function beginChart(bottom) {
           width = Math.max(200, chart.clientWidth - 4);
           chart.replaceChildren();
           chart.setAttribute("height", bottom + 26);
@@ -144,6 +148,19 @@ extension ReportPage {
           for (const phase of phases.filter(inView)) {
             bar(phase, "phase", 18, 20, `${phase.name}, ${during(phase)}`, [phase.name]);
           }
+        }
+
+        function drawMembership(y) {
+          name("members", y + 15);
+          for (const span of members.filter(inView)) {
+            bar(span, "members", y, 22, `Committed: ${span.name}, ${during(span)}`, [span.name]);
+          }
+        }
+
+        function drawChart() {
+          if (run.path) return drawPath();
+          const bottom = 122 + 38 * lanes.filter(lane => lane.length).length + 20 * clients.length;
+          beginChart(bottom);
           name("network", 65);
           for (const cut of cuts.filter(inView)) {
             const text = cutText(cut), place = { x: x(cut.time), y: 50, height: bottom - 50 };
@@ -152,10 +169,7 @@ extension ReportPage {
               [text, text.replace(/ |cut/g, "")]);
           }
           drawFaults(0, 50);
-          name("members", 97);
-          for (const span of members.filter(inView)) {
-            bar(span, "members", 82, 22, `Committed: ${span.name}, ${during(span)}`, [span.name]);
-          }
+          drawMembership(82);
           let y = 118;
           lanes.forEach((lane, i) => {
             if (!lane.length) return;
@@ -173,6 +187,10 @@ extension ReportPage {
             bar(op, `operation ${kindOf(op)}`, y + 20 * clients.indexOf(op.client) + 2, 14,
               operationText(op), [`at replica ${op.replica}`, `at ${op.replica}`]);
           }
+          drawViolation(bottom);
+        }
+
+        function drawViolation(bottom) {
           if (!run.violation || !inView({ time: brokenAt })) return;
           const at = x(brokenAt), place = { x: Math.max(170, at - 5), y: 13 };
           shape(chart, "line", { x1: at, x2: at, y1: 4, y2: bottom, class: "broke" });
@@ -200,9 +218,9 @@ extension ReportPage {
 
         function showReplicas(time) {
           const at = list => list.findLast(item => item.time <= time);
-          $("#replicas h2").textContent = `Replicas at ${seconds(time)}`;
+          $("#replicas h2").textContent = `${nouns} at ${seconds(time)}`;
           $("#replicas table").replaceChildren(
-            row("th", ["replica", "state", "last term/index", "committed", "applied", "members"]),
+            row("th", [noun, "state", "last term/index", "committed", "applied", "members"]),
             ...run.timeline.logs.map(at).flatMap((log, i) => log ? [row("td",
               [i + 1, stateText(at(lanes[i])), log.last, log.commit, log.applied, log.members])]
               : []));
@@ -278,6 +296,7 @@ extension ReportPage {
         $("#command").textContent = run.command;
         $("#settings").textContent = run.settings;
         $("#verdict").textContent = run.undecided ? "No violation; history undecided" : "Passed";
+        if (run.command.includes("--plant-bug")) $("#verdict").textContent = "Bug not found";
         const terms = lanes.flat().filter(state => state.name === "leader").map(led => led.term);
         $("#totals").textContent = [
           count(faults.length, "fault"), count(new Set(terms).size, "election"),
@@ -289,7 +308,8 @@ extension ReportPage {
           "joining", "paused", "down", "partition", "write", "read", "refused", "unknown"]
           .filter(kind => present.has(kind)).map(kind => element("span", {},
             element("i", { className: kind }), kind.replace("unknown", "outcome unknown"))),
-          element("span", {}, "▼ fault"));
+          ...(run.path ? ["● step", "→ message", "× not delivered"] : ["▼ fault"])
+            .map(text => element("span", {}, text)));
 
         const healed = phases.find(phase => phase.name === "healed")?.time ?? run.end;
         const views = [["Faults", 0, healed * 1.1], ["Whole run", 0, run.end]];
@@ -298,14 +318,16 @@ extension ReportPage {
           // Progress is missed long after it has stopped.
           const stop = run.violation.kind === "liveness" && phases.at(-1).time;
           views.unshift(stop ? ["Violation", stop - 3e6, stop + 9e6]
-            : ["Violation", brokenAt - 2e6, brokenAt + 5e5]);
+            : ["Violation", lostWrite ? lostWrite.time - 5e5 : brokenAt - 2e6, brokenAt + 5e5]);
         }
         if (run.path) {
           document.title = $("h1").textContent = "raft-fuzz, exhaustive search";
           $("#totals").textContent =
             `${count(run.states, "state")} · a path of ${count(run.steps, "step")}`;
           if (run.undecided) $("#verdict").textContent = "No violation; not finished";
+          $("header").after(element("p", {}, run.coverage.join("\n")));
           $("#drawn h2").textContent = "Bounds";
+          chart.ariaLabel = "Members and their messages, step by step";
           $("#operations").hidden = true;
           $(".columns").style.display = "block";
           views.splice(0, views.length, ["Whole path", 0, run.end]);
@@ -317,6 +339,7 @@ extension ReportPage {
         $("#moves").append(...moves.map(([name, ...ends]) => button(name,
           () => show(...ends.map(share => view.time + share * (view.end - view.time))))));
         $("#views button").click();
-        if (culprit) choose(culprit, operationText(culprit));
+        const shown = culprit ?? lostWrite;
+        if (shown) choose(shown, operationText(shown));
         """#
 }

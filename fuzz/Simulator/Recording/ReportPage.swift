@@ -17,7 +17,7 @@ enum ReportPage {
             \(body)
             <script id="run" type="application/json">\(String(decoding: Bytes(data), as: UTF8.self))
             </script>
-            <script type="module">\(wording)\n\(chart)\n\(controls)</script>
+            <script type="module">\(wording)\n\(chart)\n\(pathChart)\n\(controls)</script>
             </html>
 
             """
@@ -84,6 +84,12 @@ enum ReportPage {
         .chosen rect { stroke: var(--ink); stroke-width: 2; }
         .broke { --text: var(--red); font-weight: 600; pointer-events: none; }
         line.broke { stroke: var(--red); stroke-width: 2; stroke-dasharray: 5 3; }
+        .step, .message { --fill: var(--ink); } .request { --fill: #3b78de; --text: #3b78de; }
+        .stalled { --fill: #8660c4; --text: #fff; } .undelivered { --fill: #8b94a3; }
+        .crash { --fill: var(--red); --text: var(--red); font-weight: 600; }
+        g line, .undelivered path { stroke: var(--fill); stroke-width: 1.3; }
+        .undelivered line { stroke-dasharray: 3 2; }
+        .label { font-size: 11px; stroke: var(--card); stroke-width: 3; paint-order: stroke; }
         .columns { display: grid; gap: 0 10px; } .columns div { max-height: 360px; overflow: auto; }
         @media (min-width: 900px) { .columns { grid-template-columns: 1fr 2fr; } }
         #replicas { overflow: auto; } .members { --fill: var(--line); }

@@ -70,6 +70,9 @@ final class SimulatedEnvironment: ReplicaEnvironment, @unchecked Sendable {
         guard !isLogBroken else { return }
         if case .write(let write) = work, let first = write.entries.first {
             world.checkWritten(write.entries, replica.issued.term(at: first.index - 1), replica)
+            if let old = replica.issued.term(at: first.index), old != first.term {
+                world.coverage.noteReached(.overwrittenEntry, times: 1)
+            }
         }
         if case .install(let mark) = work { installing = mark.index }
         if world.options.hasPlantedBug, case .write(let write) = work {
@@ -171,6 +174,7 @@ final class SimulatedEnvironment: ReplicaEnvironment, @unchecked Sendable {
         bySnapshot path: String, memberID: UInt64
     ) throws(ReplicaFailure) -> Keyspace {
         world.trace("\(replica.number) installs \(path.suffix(25))")
+        world.coverage.noteReached(.installedSnapshot, times: 1)
         installing = nil
         return try replica.directory.replaceKeyspace(
             bySnapshot: path,

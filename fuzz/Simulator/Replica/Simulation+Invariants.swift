@@ -18,7 +18,11 @@ extension Simulation {
             logs.append((member, replica.durable))
             logs += replica.lostLogs
         }
-        try invariants.committed(raft, before: process.membership, committed, durable: logs)
+        do throws(Violation) {
+            try invariants.committed(raft, before: process.membership, committed, durable: logs)
+        } catch {
+            if !holdsBack(error) { throw error }
+        }
         try acknowledgements.committed(raft, before: process.membership)
     }
 
@@ -76,7 +80,7 @@ extension Simulation {
             try invariants.sent(
                 message, durable: (durable.term, durable.vote, durable.lastIndex))
         } catch {
-            violation = error
+            if !holdsBack(error) { violation = error }
         }
     }
 }

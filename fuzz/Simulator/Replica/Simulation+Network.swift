@@ -145,6 +145,9 @@ extension Message {
 
 extension Message.Body {
     var text: String {
+        if case .installSnapshot(let meta) = self {
+            return "snapshot up to \(meta.term)/\(meta.index)"
+        }
         guard case .append(let index, let term, let entries, let commit) = self else {
             return "\(self)"
         }

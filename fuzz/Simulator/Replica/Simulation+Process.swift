@@ -143,6 +143,7 @@ extension Simulation {
     /// The power fails: what was not synced may be lost or torn, and the keyspace file is not to
     /// be trusted, which the next start sees by the boot id.
     func cutPower(_ replica: SimulatedReplica) {
+        if replica.issued != replica.durable { coverage.noteReached(.unsyncedCrash, times: 1) }
         end(replica)
         replica.files.crash(&random)
         let mark = replica.directory.keyspace + "/" + BootMark.fileName
@@ -181,6 +182,10 @@ extension Simulation {
         if raft.role == .leader, process.leaderTerm != raft.term {
             process.leaderTerm = raft.term
             steadySince = now
+            if let lastElected, lastElected != replica.number {
+                coverage.noteReached(.secondLeader, times: 1)
+            }
+            lastElected = replica.number
             try invariants.elected(raft, committed)
             process.commit = raft.commitIndex
         } else if raft.role == .leader, raft.commitIndex > process.commit {
@@ -257,6 +262,7 @@ extension Simulation {
         position += 1
         appliedPositions.append(position)
         let item = committed.items[Int(index) - 1]
+        if item.changesKeys { coverage.noteReached(.committedWrite, times: 1) }
         try commandTimes.applied(item.entry)
         if case .leaseRevoke(let id) = item.command {
             try leaseOracle.ended(id, now: now)

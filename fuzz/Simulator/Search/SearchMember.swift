@@ -1,69 +1,71 @@
 import Basics
 import Raft
 
-/// What can happen to one member.
-enum SearchInput: Hashable {
-    case message(Message)
-    case change(MembershipChange)
-    case timeout, heartbeat, write, crash, snapshot, stall, sync
-
-    /// The bound that it counts against.
-    var bound: SearchBounds.Name? {
-        switch self {
-        case .timeout: .timeouts
-        case .write: .entries
-        case .change: .changes
-        case .crash: .crashes
-        case .snapshot: .snapshots
-        case .stall: .stalls
-        case .heartbeat: .heartbeats
-        case .message, .sync: nil
-        }
-    }
-
-    var text: String {
-        switch self {
-        case .message(let message):
-            "gets from \(message.from) in term \(message.term): \(message.body.text)"
-        case .change(let change):
-            "proposes " + change.steps.map { "\($0.action) \($0.id)" }.joined(separator: ", ")
-        case .timeout: "times out"
-        case .heartbeat: "sends heartbeats"
-        case .write: "proposes a write"
-        case .crash: "loses power and restarts"
-        case .snapshot: "compacts its log"
-        case .stall: "has its disk stall"
-        case .sync: "completes its sync"
-        }
-    }
-}
-
 /// The production `Raft` in the smallest shell that can run it, as one comparable value.
-struct SearchMember: Hashable {
+struct SearchMember: Numbered {
     struct Disk: Hashable {
         var hardState: HardState = HardState()
         var snapshot: SnapshotMeta
         var entries: [Entry] = []
+
+        mutating func store(_ meta: SnapshotMeta, keepsLog: Bool) {
+            snapshot = meta
+            entries.removeAll { !keepsLog || $0.index <= meta.index }
+        }
+    }
+
+    /// What one step does besides changing the member.
+    struct Effects {
+        var sent: [Message] = []
+        var reached: Milestones = []
+        /// The first rule that this step alone breaks.
+        var violation: Violation?
+
+        mutating func check(_ rule: () throws -> Void) {
+            do { try rule() } catch { violation = violation ?? error as? Violation }
+        }
+
+        mutating func fail(_ message: String) { violation = violation ?? .correctness(message) }
+    }
+
+    /// Writes that become durable together.
+    private struct Batch: Hashable {
+        var disk: Disk
+        var mark: WriteMark?
+        var promises: [Message] = []
+    }
+
+    private struct Install: Hashable {
+        var meta: SnapshotMeta
+        var keepsLog: Bool
     }
 
     private(set) var raft: Raft
-    private(set) var written: Disk
-    private var durable: Disk
-    /// Writes are durable at once unless the disk is stalled.
-    private var isStalled: Bool = false
-    private var pendingMark: WriteMark?
-    private var promises: [Message] = []
+    private(set) var durable: Disk
+    /// Each stall begins a batch, and each sync completes the oldest one. Without a batch, writes
+    /// are durable at once.
+    private var batches: [Batch] = []
+    /// Snapshots that wait for all batches.
+    private var installs: [Install] = []
 
-    init(id: UInt64, _ members: Membership) {
-        raft = Raft(Raft.Configuration(id: id, seed: 0), Raft.InitialState(membership: members))
-        written = Disk(snapshot: SnapshotMeta(index: 0, term: 0, membership: members))
-        durable = written
+    init(id: UInt64, _ members: Membership, window: Int) {
+        var configuration = Raft.Configuration(id: id, seed: 0)
+        if window != SearchBounds.unlimited {
+            (configuration.messageBytesMax, configuration.inflightMessagesMax) = (1, window)
+        }
+        raft = Raft(configuration, Raft.InitialState(membership: members))
+        durable = Disk(snapshot: SnapshotMeta(index: 0, term: 0, membership: members))
     }
 
-    /// What can happen here besides the arrival of a message.
+    var written: Disk { batches.last?.disk ?? durable }
+    var isStalled: Bool { !batches.isEmpty }
+
+    /// What can happen here besides a read and the arrival of a message.
     var inputs: [SearchInput] {
-        var inputs: [SearchInput] = [.timeout, .crash, isStalled ? .sync : .stall]
-        if !isStalled, raft.appliedIndex > written.snapshot.index { inputs.append(.snapshot) }
+        var inputs: [SearchInput] = [.timeout, .crash]
+        if !isStalled || batches.last?.mark != nil { inputs.append(.stall) }
+        if isStalled { inputs.append(.sync) }
+        if !isStalled, raft.appliedIndex > durable.snapshot.index { inputs.append(.snapshot) }
         guard raft.role == .leader else { return inputs }
         return inputs + [.heartbeat, .write] + changes.map(SearchInput.change)
     }
@@ -79,44 +81,73 @@ struct SearchMember: Hashable {
         }
     }
 
-    /// Returns the messages that leave. Throws if this step alone breaks a rule.
-    mutating func take(_ input: SearchInput, hasPlantedBug: Bool) throws(Violation) -> [Message] {
+    /// Takes one input, and does all that `Raft` then asks for.
+    mutating func take(_ input: SearchInput, _ options: SearchOptions) -> Effects {
         let commit: UInt64 = raft.commitIndex
-        feed(input)
-        var sent: [Message] = []
+        var effects = Effects()
+        feed(input, &effects)
         while true {
-            if hasPlantedBug, isStalled {
-                try send(promises.filter(\.isAcknowledgement), into: &sent)
+            if let ready = raft.takeReady() {
+                handle(ready, hasPlantedBug: options.hasPlantedBug, &effects)
+            } else if !isStalled, !installs.isEmpty {
+                let install: Install = installs.removeFirst()
+                durable.store(install.meta, keepsLog: install.keepsLog)
+                raft.snapshotInstalled(install.meta)
+                effects.reached.insert(Milestones(.snapshot))
+            } else {
+                break
             }
-            if !isStalled { try sync(&sent) }
-            guard let ready = raft.takeReady() else { break }
-            try handle(ready, &sent)
         }
-        raft.forgetTime(pending: &pendingMark)
-        if raft.role == .leader, raft.commitIndex > commit, !raft.hasCommittedInTerm {
-            throw .correctness("leader \(raft.id) commits an entry of an earlier term")
-        }
-        guard !raft.hasConflict, raft.conflictingMembers.isEmpty, raft.forgottenIndex == nil else {
-            throw .correctness("the log of \(raft.id) contradicts its leader")
-        }
-        return sent
+        var marks: [WriteMark?] = batches.map(\.mark)
+        raft.forgetTime(pending: &marks)
+        for slot in batches.indices { batches[slot].mark = marks[slot] }
+        if options.reductions.contains(.deadFields) { raft.forgetEarlierRoles() }
+        check(commitBefore: commit, &effects)
+        return effects
     }
 
-    private mutating func feed(_ input: SearchInput) {
+    private func check(commitBefore: UInt64, _ effects: inout Effects) {
+        if raft.role == .leader, raft.commitIndex > commitBefore, !raft.hasCommittedInTerm {
+            effects.fail("leader \(raft.id) commits an entry of an earlier term")
+        }
+        if raft.hasConflict || !raft.conflictingMembers.isEmpty || raft.forgottenIndex != nil {
+            effects.fail("the log of \(raft.id) contradicts its leader")
+        }
+        let index: UInt64 = raft.persistedIndex
+        if index > durable.snapshot.index,
+            !durable.entries.contains(where: {
+                $0.index == index && $0.term == raft.term(at: index)
+            })
+        {
+            effects.fail("\(raft.id) takes entry \(index) for durable, which is not on its disk")
+        }
+        for peer in raft.progress {
+            effects.check {
+                try RaftInvariants.window(
+                    to: peer.id, appends: peer.appendsInFlight,
+                    max: raft.configuration.inflightMessagesMax)
+            }
+        }
+    }
+
+    private mutating func feed(_ input: SearchInput, _ effects: inout Effects) {
         switch input {
         case .message(let message): raft.step(message)
         case .change(let change): _ = raft.proposeMembership(change)
         case .timeout: raft.fireElectionTimer()
         case .heartbeat: raft.fireHeartbeatTimer()
         case .write: _ = raft.propose([[1]])
-        case .stall, .sync: isStalled = input == .stall
+        case .read(let committed): raft.readIndex(committed)
+        case .stall: batches.append(Batch(disk: written))
+        case .sync: complete(batches.removeFirst(), &effects)
         case .snapshot:
             let meta: SnapshotMeta = appliedState
-            store(meta, keepsLog: true)
+            durable.store(meta, keepsLog: true)
             raft.compacted(to: meta.index)
             raft.released(through: meta.index, term: meta.term)
         case .crash:
-            (written, isStalled, pendingMark, promises) = (durable, false, nil, [])
+            if written != durable { effects.reached.insert(Milestones(.unsyncedCrash)) }
+            (batches, installs) = ([], [])
             let base: SnapshotMeta = durable.snapshot
             raft = Raft(
                 raft.configuration,
@@ -133,51 +164,61 @@ struct SearchMember: Hashable {
             membership: raft.appliedMembership)
     }
 
-    private mutating func handle(_ ready: Ready, _ sent: inout [Message]) throws(Violation) {
-        written.hardState = ready.hardState ?? written.hardState
+    private mutating func handle(_ ready: Ready, hasPlantedBug: Bool, _ effects: inout Effects) {
+        var batch: Batch = batches.last ?? Batch(disk: durable)
+        batch.disk.hardState = ready.hardState ?? batch.disk.hardState
         if let first = ready.entries.first {
-            written.entries = written.entries.filter { $0.index < first.index } + ready.entries
+            if batch.disk.entries.contains(where: { $0.index >= first.index }) {
+                effects.reached.insert(Milestones(.overwrittenEntry))
+            }
+            batch.disk.entries =
+                batch.disk.entries.filter { $0.index < first.index } + ready.entries
         }
-        pendingMark = ready.mark ?? pendingMark
-        for promise in ready.messagesAfterPersist where !promises.contains(promise) {
-            promises.append(promise)
+        batch.mark = ready.mark ?? batch.mark
+        for promise in ready.messagesAfterPersist where !batch.promises.contains(promise) {
+            batch.promises.append(promise)
         }
-        try send(ready.messages, into: &sent)
+        // The order between receivers means nothing, and would tell mirror images apart.
+        batch.promises.sort { $0.to < $1.to }
+        send(ready.messages, &effects)
+        if hasPlantedBug, isStalled {
+            send(ready.messagesAfterPersist.filter(\.isAcknowledgement), &effects)
+        }
         for entry in ready.committed {
             if let change = entry.memberChange { _ = raft.membershipApplied(change) }
             raft.applied(entry.index)
         }
+        for read in ready.reads where read.index < read.token {
+            effects.fail(
+                "stale read: \(raft.id) answers as of entry \(read.index), but entry \(read.token) "
+                    + "was committed before the read began")
+        }
         for peer in ready.snapshotsToSend {
             let body: Message.Body = .installSnapshot(appliedState)
-            sent.append(Message(from: raft.id, to: peer, term: raft.term, body: body))
+            effects.sent.append(Message(from: raft.id, to: peer, term: raft.term, body: body))
         }
-        guard let meta = ready.snapshotToInstall else { return }
-        try sync(&sent)
-        store(meta, keepsLog: ready.keepsLog)
-        raft.snapshotInstalled(meta)
+        if let meta = ready.snapshotToInstall {
+            installs.append(Install(meta: meta, keepsLog: ready.keepsLog))
+        }
+        if isStalled { batches[batches.count - 1] = batch } else { complete(batch, &effects) }
     }
 
-    private mutating func store(_ meta: SnapshotMeta, keepsLog: Bool) {
-        written.snapshot = meta
-        written.entries.removeAll { !keepsLog || $0.index <= meta.index }
-        durable = written
+    private mutating func complete(_ batch: Batch, _ effects: inout Effects) {
+        durable = batch.disk
+        send(batch.promises, &effects)
+        if let mark = batch.mark { raft.persisted(mark) }
     }
 
-    private mutating func sync(_ sent: inout [Message]) throws(Violation) {
-        durable = written
-        try send(promises, into: &sent)
-        promises = []
-        if let mark = pendingMark.take() { raft.persisted(mark) }
-    }
-
-    private func send(_ messages: [Message], into sent: inout [Message]) throws(Violation) {
+    private func send(_ messages: [Message], _ effects: inout Effects) {
         let last: UInt64 = durable.entries.last?.index ?? durable.snapshot.index
         var invariants = RaftInvariants()
         for message in messages {
-            try invariants.sent(
-                message, durable: (durable.hardState.term, durable.hardState.vote, last))
+            effects.check {
+                try invariants.sent(
+                    message, durable: (durable.hardState.term, durable.hardState.vote, last))
+            }
         }
-        sent += messages
+        effects.sent += messages
     }
 }
 
@@ -185,4 +226,9 @@ extension Entry {
     var memberChange: MembershipChange? {
         kind == .membership ? try? MembershipChange(decoding: payload) : nil
     }
+
+    var isWrite: Bool { kind == .normal && !payload.isEmpty }
+
+    /// Its term and its index, such as "1/2".
+    var name: String { "\(term)/\(index)" }
 }

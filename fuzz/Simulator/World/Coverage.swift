@@ -17,6 +17,8 @@ public struct Coverage: Sendable, Hashable {
 
     /// What leaders did that shows that a limit or a lease is within reach.
     public enum Reach: Int, Sendable, CaseIterable {
+        /// The events of `Milestone`, together with `memberChange`.
+        case secondLeader, committedWrite, overwrittenEntry, unsyncedCrash, installedSnapshot
         /// Reads, or what a replica asked for many at once, were answered by a lease.
         case leaseRead
         /// A proposal was too much beyond what is committed.

@@ -135,6 +135,7 @@ extension Simulation {
             operations[operation].answer = ResultDigest.of(result)
             clients[client].successes += 1
             note(result, of: operation)
+            if options.hasPlantedBug { plantedBug.acknowledgedOperation = operation }
             trace("client \(client) has \(operation): \(result)")
         case .range(let response):
             operations[operation].answer = ResultDigest.of(response)

@@ -75,6 +75,9 @@ public final class Simulation {
     var committed = CommittedLog()
     var leaseOracle: LeaseOracle
     var commandTimes = CommandTimes()
+    var plantedBug: PlantedBug = PlantedBug()
+    /// The replica that was elected last.
+    var lastElected: Int?
     /// Set while a partition or slowness lasts beyond the other faults.
     var quorumService: QuorumService?
     var slowness: LastingSlowness?
@@ -139,6 +142,7 @@ public final class Simulation {
         }
         try stopBeforeCrash()
         try begin()
+        if options.hasPlantedBug { try followPlantedBug() }
         try runWithFaults()
         try converge()
         let undecided = try checkHistory()
