@@ -80,6 +80,8 @@ CAMPAIGNS: list[Campaign] = [
              {"all": "", "long": ""}, "root", usual_first=9),
     Campaign("why beside applications", "tools/lived-in --campaign why --seed {first}",
              {"all": "", "long": ""}, "root"),
+    Campaign("freezes beside applications", "tools/lived-in --campaign freeze --seed {first}",
+             {"all": "", "long": ""}, "root"),
     Campaign("restore beside applications", "tools/drill --lived-in --seed {seeds}",
              {"all": "1", "long": "20"}, "root"),
     Campaign("network repair", "tools/network-campaign --seed {seeds}",

@@ -20,7 +20,8 @@ from cluster import MARTLET
 from campaigns.drills.ledger import Finding
 from campaigns.drills.site import PREVIOUS
 
-from campaigns.lived_in import campaign, diagnosing, overlapping, parts, restoring, upgrading
+from campaigns.lived_in import (campaign, diagnosing, freezing, overlapping, parts, restoring,
+                                upgrading)
 from campaigns.lived_in.fixture import LivedIn, lived_in
 from campaigns.lived_in.plan import generate, overlap
 
@@ -33,8 +34,12 @@ def arguments() -> argparse.Namespace:
     parser.add_argument("--hosts", type=int, choices=[1, 3], default=1, help="servers (default 1)")
     parser.add_argument("--aged", action="store_true",
                         help="add deletions, a compaction, a day's renewals and a stop of days")
-    parser.add_argument("--campaign", choices=["undo", "restore", "why"],
-                        help="take mistakes back, restore what is called good, or explain outages")
+    parser.add_argument("--campaign", choices=["undo", "restore", "why", "freeze"],
+                        help="take mistakes back, restore what is called good, explain outages,"
+                        " or hang each process and disk")
+    parser.add_argument("--overload", action="store_true",
+                        help="first overload the CPUs eightfold for ten minutes, which must restart"
+                        " nothing")
     parser.add_argument("--seed", type=int, help="decides the campaign's rounds")
     parser.add_argument("--upgrade", action="store_true",
                         help=f"add an agent, begin with the martlet in {PREVIOUS}, upgrade each"
@@ -81,6 +86,8 @@ def run_cluster(options: argparse.Namespace) -> int:
     with lived_in(options.hosts, options.aged, options.patience, options.verbose,
                   program=previous, agents=1 if previous else 0) as cluster:
         print(f"ready in {time.monotonic() - began:.0f} s", flush=True)
+        if options.overload:
+            freezing.overload(cluster)
         if options.campaign == "why":
             # A random edit may destroy data, so the ledger is not checked afterwards.
             summary = diagnosing.play(cluster, options.seed)
@@ -88,6 +95,10 @@ def run_cluster(options: argparse.Namespace) -> int:
             return 0
         if previous:
             upgrading.play(cluster, previous, MARTLET)
+        elif options.campaign == "freeze":
+            for hang in freezing.generate(options.seed, options.hosts):
+                print(f"{hang}: ", end="", flush=True)
+                print(freezing.play(cluster, hang), flush=True)
         elif options.campaign == "restore":
             print(restoring.generate(options.seed), flush=True)
             restoring.play(cluster, restoring.generate(options.seed))
@@ -112,6 +123,9 @@ def run_cluster(options: argparse.Namespace) -> int:
 
 def main() -> int:
     options = arguments()
+    if options.list and options.campaign == "freeze":
+        print(*freezing.generate(options.seed, options.hosts), sep="\n")
+        return 0
     if options.list and options.campaign == "restore":
         print(restoring.generate(options.seed))
         return 0
