@@ -30,6 +30,8 @@ package enum BackupListing {
         package var lastGoodCopies: Set<VolumePlace>?
         /// By the names of those volumes, the second that each copy shows. Nil up to release 0.5.
         package var instants: [String: Int64]?
+        /// The microsecond that the last of all its copies shows. Nil up to release 0.6.
+        package var copied: Int64?
         /// What a verification has found.
         package var damage: Damage?
 
@@ -130,6 +132,7 @@ package enum BackupListing {
             guard let row = rows[item.location] else { continue }
             (entries[row].lastGoodCopies, entries[row].instants) = ([], [:])
             entries[row].damage = catalogue.findings.damaged[item.id]
+            entries[row].copied = item.contents?.records.compactMap(\.outcome.instant).max()
             for copy in catalogue.copies(in: item) where copy.verdict == .good {
                 guard let place = copy.record.place, seen.insert(place).inserted else { continue }
                 entries[row].lastGoodCopies?.insert(place)

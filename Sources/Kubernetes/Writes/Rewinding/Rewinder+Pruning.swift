@@ -12,7 +12,7 @@ extension Rewinder {
                 name.kind)
         if mayTakeData, let whole = object(name), isUsed(whole) {
             sparesUsedData = true
-            return outcome.leaveOut(name, reason + "; it holds data that has been in use")
+            return outcome.leaveOut(name, reason + ", and it has been in use")
         }
         if name.kind.custom != nil, ownsUsedClaim(name) { sparesUsedData = true }
         outcome.leaveOut(name, reason + "; --prune removes it")

@@ -22,7 +22,7 @@ extension ControlPlane {
                 return VolumeBackup(
                     location: entry.location + (isElsewhere ? " on \(entry.server)" : ""),
                     revision: revision, made: made,
-                    copied: entry.instants?.values.max().map { WallTime(seconds: $0) } ?? made,
+                    copied: entry.copied.map { WallTime(microseconds: $0) } ?? made,
                     isComplete: entry.isComplete)
             }
         }

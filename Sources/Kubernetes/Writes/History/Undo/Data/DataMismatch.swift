@@ -8,8 +8,8 @@ package struct DataMismatch: Sendable {
     enum Setting: Sendable {
         case mounts
         case image(container: String)
-        case keys([String])
-        case variables([String])
+        case keys(Set<String>)
+        case variables(Set<String>)
         case spec
     }
 
@@ -33,12 +33,15 @@ package struct DataMismatch: Sendable {
     }
 
     /// The setting in one version of the object.
-    func value(in version: Object) -> [String?] {
-        switch setting {
-        case .mounts?: Workload(version).mounts.map { "\($0)" }
-        case .image(let container)?: [Workload(version).images[container]]
-        case .keys(let keys)?: keys.map { version.texts[$0] }
-        case .variables(let names)?: names.map { Workload(version).variables[$0] }
+    func value(in version: Object) -> Set<String> {
+        func pairs(_ keys: Set<String>, _ values: [String: String]) -> Set<String> {
+            Set(keys.compactMap { key in values[key].map { "\(key)=\($0)" } })
+        }
+        return switch setting {
+        case .mounts?: Set(Workload(version).mounts.map { "\($0.shown) \($0.path)" })
+        case .image(let container)?: pairs([container], Workload(version).images)
+        case .keys(let keys)?: pairs(keys, version.texts)
+        case .variables(let names)?: pairs(names, Workload(version).variables)
         case .spec?: [version.spec.description]
         case nil: []
         }

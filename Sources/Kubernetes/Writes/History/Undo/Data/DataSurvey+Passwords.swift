@@ -13,20 +13,24 @@ extension DataSurvey {
     private static let outcome: String =
         "a database that was given the newer password keeps it, and will refuse the earlier one"
 
-    func passwords(_ change: Change) -> [DataMismatch] {
-        storedPasswords(change) + passwordVariables(change)
+    var passwords: [DataMismatch] {
+        var users: [ObjectName: [Workload]] = [:]
+        for workload in (workloads + restored).map(Workload.init) {
+            for input in workload.inputs { users[input, default: []].append(workload) }
+        }
+        return changes.flatMap {
+            storedPasswords($0, users: users[ObjectName($0.old)] ?? []) + passwordVariables($0)
+        }
     }
 
-    private func storedPasswords(_ change: Change) -> [DataMismatch] {
+    private func storedPasswords(_ change: Change, users: [Workload]) -> [DataMismatch] {
         let (name, old, new) = (ObjectName(change.old), change.old.texts, change.new.texts)
         var mounts: [Workload.Mount] = []
         let keys: [String] = old.keys.sorted().filter { key in
             guard let present = old[key], let earlier = new[key], present != earlier else {
                 return false
             }
-            let readers = (workloads + restored).map(Workload.init).filter {
-                $0.reads(key, of: name)
-            }
+            let readers = users.filter { $0.reads(key, of: name) }
             let names: [String] =
                 [key]
                 + readers.flatMap(\.references).filter { $0.source == name && $0.key == key }
@@ -41,7 +45,7 @@ extension DataSurvey {
         guard !keys.isEmpty else { return [] }
         return [
             DataMismatch(
-                change.new, .keys(keys), claims: claimNames(mounts),
+                change.new, .keys(Set(keys)), claims: claimNames(mounts),
                 "will get the earlier value of \(Wording.list(keys)); \(Self.outcome)")
         ]
     }
@@ -61,7 +65,7 @@ extension DataSurvey {
         guard !names.isEmpty else { return [] }
         return [
             DataMismatch(
-                change.new, .variables(names), claims: claimNames(data),
+                change.new, .variables(Set(names)), claims: claimNames(data),
                 "will get the earlier setting of \(Wording.list(names)); \(Self.outcome)")
         ]
     }

@@ -7,7 +7,7 @@ package import Rewinding
 import Views
 
 /// Finds the settings of one namespace that an undo takes back without their data. No IO.
-package struct DataSurvey {
+package struct DataSurvey: Sendable {
     /// An object as it is now, or was last, and after the undo.
     package typealias Change = (old: Object, new: Object)
 
@@ -34,7 +34,7 @@ package struct DataSurvey {
     package var mismatches: [DataMismatch] {
         changes.flatMap(switchedVolumes) + removed.flatMap(abandonedVolumes)
             + changes.flatMap(olderImages) + changes.flatMap(operatedSettings) + migrations
-            + changes.flatMap(passwords)
+            + passwords
     }
 
     // MARK: - Volumes

@@ -36,7 +36,7 @@ final class DataWarnings {
         for (namespace, var survey) in try await surveys().sorted(by: { $0.key < $1.key })
         where !survey.changes.isEmpty || !survey.removed.isEmpty {
             try await complete(&survey, in: namespace)
-            for found in survey.mismatches {
+            for found in try await offThePool({ [survey] in survey.mismatches }) {
                 guard count < Self.shownMax else {
                     return result + ["more settings go back without their data than are shown here"]
                 }
@@ -110,11 +110,15 @@ final class DataWarnings {
         let range = ResourceKind.job.prefix(namespace: namespace)
         let deleted = try await reader.removals.all(after: base).filter { range.contains($0.key) }
         var all = jobs
-        for (key, lives) in deleted.sorted(by: { isOrderedBefore($0.key, $1.key) }) {
-            for life in lives where life.end > base {
-                let last = try await past.value(key, at: max(life.written, past.oldest))
-                if let job = try? Past.decode(last, .job) { all.append(job) }
-            }
+        var budget: SizeBudget = .answer
+        let lives = deleted.flatMap { key, lives in lives.map { (key: key, life: $0) } }
+        // Of very many, those nearest to the change are read.
+        for (key, life) in lives.sorted(by: { $0.life.start < $1.life.start })
+        where life.end > base && !budget.isSpent {
+            let last = try await past.value(key, at: max(life.written, past.oldest))
+            guard let job = try? Past.decode(last, .job) else { continue }
+            budget.charge(job.json)
+            all.append(job)
         }
         for job in all.sorted(by: { $0.revision < $1.revision }) {
             // A Job that an undo has restored as finished did not run again.
@@ -149,7 +153,7 @@ final class DataWarnings {
         let (base, wanted) = (bases[found.name] ?? base, found.value(in: found.target))
         let gaps = try await reader.removals.of(found.name.key, after: base).map(\.end)
         var timeline = Timeline(past, found.name, deletions: gaps)
-        var (values, first): (Set<[String?]>, Int64) = ([], base + 1)
+        var (values, first): (Set<Set<String>>, Int64) = ([], base + 1)
         for _ in 0..<Self.versionsMax {
             let step: ObjectChange?
             do { step = try await timeline.next() } catch {
