@@ -63,6 +63,7 @@ nav:
           - guides/upgrade.md
       - The store:
           - guides/store.md
+          - reference/store-guarantees.md
           - guides/dump.md
           - runbooks/change-members.md
           - runbooks/lost-quorum.md
@@ -73,15 +74,15 @@ nav:
       - Commands and configuration:
           - reference/commands.md
           - reference/local-clusters.md
-          - guides/without-root.md
+          - reference/rootless.md
           - reference/remembered-flags.md
-          - guides/settings.md
+          - reference/settings.md
           - exit-codes.md
       - Kubernetes API:
           - kubernetes-support.md
           - reference/api.md
-          - guides/apply.md
-          - guides/custom-resources.md
+          - reference/apply.md
+          - reference/custom-resources.md
           - reference/admission.md
           - reference/cel.md
           - reference/aggregation.md
@@ -90,36 +91,38 @@ nav:
           - reference/workloads.md
           - reference/scheduler.md
           - reference/node.md
-          - guides/node-resources.md
-          - guides/containers.md
-          - guides/registries.md
-          - guides/containerd.md
-          - guides/storage.md
-          - guides/move-a-volume.md
-          - guides/shutdown.md
+          - reference/node-resources.md
+          - reference/runtimes.md
+          - reference/registries.md
+          - reference/containerd.md
+          - reference/volumes.md
+          - reference/volume-moves.md
+          - reference/shutdown.md
           - reference/streams.md
       - Network:
           - reference/network.md
-          - guides/services.md
-          - guides/ingress.md
-          - guides/network-policies.md
+          - reference/network-policies.md
           - reference/ingress.md
-          - guides/ingress-nginx.md
+          - reference/ingress-nginx.md
           - reference/network-memory.md
       - Access:
           - security.md
           - reference/access.md
-          - guides/access.md
           - reference/fairness.md
           - reference/node-gate.md
       - Health and recovery:
           - reference/health.md
           - reference/findings.md
           - reference/metrics.md
+          - reference/stalls.md
           - reference/history.md
+          - reference/backups.md
+          - reference/restores.md
+          - reference/automatic-changes.md
       - The store:
           - etcd-differences.md
           - etcd-flags.md
+          - reference/damaged-files.md
           - reference/raft-fuzz.md
           - runbooks/run-on-etcd.md
       - Swift:
@@ -127,7 +130,7 @@ nav:
           - tutorials/plugin.md
       - Releases and results:
           - changelog.md
-          - guides/platforms.md
+          - reference/platforms.md
           - conformance.md
           - PERFORMANCE.md
           - performance/cluster.md
@@ -143,6 +146,7 @@ nav:
       - Tests:
           - internals/testing.md
           - internals/simulator.md
+          - internals/search.md
           - internals/mutants.md
           - internals/lived-in.md
           - internals/benchmarks.md
@@ -151,6 +155,7 @@ nav:
           - internals/store/durability.md
           - internals/store/membership.md
           - internals/store/availability.md
+          - internals/store/etcd-rescue.md
           - internals/etcd-edge-cases.md
           - internals/formats/README.md
       - Plugins:
@@ -159,5 +164,6 @@ nav:
           - internals/api-server.md
           - internals/controllers.md
           - internals/agent.md
+          - internals/namespace-pause.md
           - internals/streams.md
           - internals/network.md

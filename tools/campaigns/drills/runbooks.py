@@ -20,7 +20,7 @@ PAGES = {
     "docs/runbooks/restore-cluster.md": (SAVE, VERIFY, RESTORE, RESET, COPY),
     "docs/runbooks/lost-quorum.md": (RECOVER, ON_A_HOST),
     "docs/guides/hosts.md": (DRAIN, REMOVE, ROTATE, TOKEN),
-    "docs/guides/settings.md": (SET,),
+    "docs/reference/settings.md": (SET,),
     "docs/guides/restore-a-part.md": (PART,),
     "docs/reference/commands.md": (MEMBERS, MOVE),
 }

@@ -4,7 +4,7 @@ import Kinds
 import Objects
 import Reconciling
 
-/// What the annotations of an Ingress ask of its routes. See docs/guides/ingress-nginx.md.
+/// What the annotations of an Ingress ask of its routes. See docs/reference/ingress-nginx.md.
 final class RoutePolicy: Sendable {
     struct Login: Equatable {
         let secret: ObjectReference

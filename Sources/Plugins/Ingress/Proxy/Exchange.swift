@@ -256,7 +256,7 @@ final class Exchange {
         if isSilent, attempts == 1, let endpoint {
             worker.log.warning(
                 "\(request.host): \(endpoint) is silent; if a NetworkPolicy isolates it,"
-                    + " admit the proxy as docs/guides/network-policies.md shows")
+                    + " admit the proxy as docs/reference/network-policies.md shows")
         }
         upstreamFailed(isSilent ? .refused : .unreachable, ConnectFailure.text(error))
     }
