@@ -35,6 +35,7 @@ class Campaign:
     needs: Needs = "clients"
     runs_alone: bool = False
     usual_first: int = 1
+    is_in_every_budget: bool = False
 
     @property
     def is_seeded(self) -> bool:
@@ -81,7 +82,7 @@ CAMPAIGNS: list[Campaign] = [
     Campaign("why beside applications", "tools/lived-in --campaign why --seed {first}",
              {"all": "", "long": ""}, "root"),
     Campaign("freezes beside applications", "tools/lived-in --campaign freeze --seed {first}",
-             {"all": "", "long": ""}, "root"),
+             {"all": "", "long": ""}, "root", is_in_every_budget=True),
     Campaign("restore beside applications", "tools/drill --lived-in --seed {seeds}",
              {"all": "1", "long": "20"}, "root"),
     Campaign("network repair", "tools/network-campaign --seed {seeds}",

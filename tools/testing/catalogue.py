@@ -19,7 +19,9 @@ def jobs(kind: Kind, host: Host) -> list[Job]:
     found = [Job(UNIT_TESTS, ("env", "PYTHONPATH=tools", sys.executable, "-m", "testing.unit",
                               "--built", host.programs), UNIT_TESTS, limit=3600, runs_alone=True)]
     lengths: list[Length] = ["short", "all"] if kind == "budget" else [kind]
-    found += [replace(campaign.job(length, host), is_optional=(kind, length) == ("budget", "all"))
+    found += [replace(campaign.job(length, host),
+                      is_optional=(kind, length) == ("budget", "all")
+                      and not campaign.is_in_every_budget)
               for campaign in CAMPAIGNS for length in lengths if length in campaign.sizes]
     if kind != "short":
         replays = {job.command: job for job in failed_seeds.jobs(host)}

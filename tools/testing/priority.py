@@ -39,8 +39,10 @@ def order(candidates: Mapping[str, Candidate], changes: Sequence[Sequence[str]],
     ring = rotation(list(candidates), turn)
 
     def groups(paths: Sequence[str]) -> list[list[str]]:
-        found = ([name for name in ring if path.startswith(candidates[name].prefixes)]
-                 for path in sorted(paths))
+        # A module's file is its own, however many other modules import it.
+        found = [[name] for name in ring if any(path.endswith(f"/{name}.py") for path in paths)]
+        found += [[name for name in ring if path.startswith(candidates[name].prefixes)]
+                  for path in sorted(paths)]
         return sorted((group for group in found if 0 < len(group) <= max(FEW, MANY * len(ring))),
                       key=len)
 
