@@ -138,7 +138,8 @@ package struct RepositorySource: Sendable {
         let (name, contents) = (newest.item.name, newest.manifest.contents)
         let verdict = contents.isComplete ? "in order" : "intact but incomplete"
         lines.append("\(newest.shown) of \(name.time.rfc3339) is \(verdict)")
-        return (lines + contents.lines, clusterID.map(BackupRank.line) == name.rank.line)
+        lines += contents.lines + contents.skews.map { "note: \($0.text)" }
+        return (lines, clusterID.map(BackupRank.line) == name.rank.line)
     }
 
     private var emptiness: CommandError {
