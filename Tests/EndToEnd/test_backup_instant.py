@@ -117,6 +117,18 @@ class InstantTests(TwoHosts, unittest.TestCase):
         self.assertRegex(out, f"{SKEW}|member-0 on a1: missing")
         self.ledger.await_writes()
 
+    def test_6_a_node_without_room_does_not_hold_up_the_other(self):
+        # The disk budget goes by the folder's file system, and the pods keep their volumes.
+        storage = "/var/lib/martlet/node/storage"
+        self.s1.run("sh", "-ec", f"cd {storage}; mount -t tmpfs -o size=1m tmpfs {storage};"
+                    f" for name in pvc-*; do mkdir {storage}/$name;"
+                    f" mount --no-canonicalize --bind $name {storage}/$name; done")
+        self.addCleanup(self.s1.run, "umount", "--recursive", "--lazy", storage)
+        out = self.save(check=False).out
+        self.assertEqual(out.count("a1: saved: as of one instant"), 2, out)
+        self.assertRegex(out, f"s1: changed during the copy: no copy as of one instant|{SKEW}")
+        self.ledger.await_writes()
+
     def test_7_backup_now_shows_progress_and_stops_waiting(self):
         self.annotate("member-1", "s1", "timeout", "5m")
         self.annotate("member-1", "s1", "before", "until [ -e /data/go ]; do sleep 0.1; done")
