@@ -120,6 +120,15 @@ struct BackupContentsTests {
         #expect(notes[2].hasPrefix("volumes of a1 are left out: "))
     }
 
+    @Test func aBackupWithoutVolumesMissesNoClaim() {
+        let cache: JSON = [
+            "metadata": ["name": "cache", "annotations": ["martlet.io/backup-exclude": "true"]]
+        ]
+        let claims = ClaimInventory(claims: [cache, ["metadata": ["name": "db"]]], volumes: [])
+        let contents = BackupContents(claims, mode: .omitted, outcomes: [:], failures: [:])
+        #expect(contents.summary.text == "1 without volumes, 1 excluded")
+    }
+
     @Test func aPodsVolumesFromTwoAttemptsAreNotGood() throws {
         let broken = VolumeCollector.Supplier(node: "a1", isPartial: true) { _ in
             let events = VolumeEvent.live(["db"], in: shop.path + "/a1")

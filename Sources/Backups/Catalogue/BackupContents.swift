@@ -39,13 +39,16 @@ package struct BackupContents: Codable, Sendable, Hashable {
         /// The number of `BackupContents.shortfalls`, and the first lines of them.
         package let shortfalls: Int
         package let examples: [String]
+        /// Whether the backup was not meant to hold volumes. Nil from a server of release 0.6.
+        let omitsVolumes: Bool?
 
         /// Release 0.5 did not count a changed copy as a shortfall.
         package var isComplete: Bool { shortfalls == 0 && changed == 0 }
 
         package var text: String {
             let counts: [(Int, String)] = [
-                (saved, "saved"), (changed, "changed"), (missing, "missing"),
+                (saved, "saved"), (changed, "changed"),
+                (missing, omitsVolumes == true ? "without volumes" : "missing"),
                 (excluded ?? 0, "excluded"),
             ]
             let parts: [String] =
@@ -108,6 +111,7 @@ package struct BackupContents: Codable, Sendable, Hashable {
         return Summary(
             saved: count(.saved), changed: count(.changed), missing: count(.missing) - excluded,
             excluded: excluded,
-            shortfalls: shortfalls.count, examples: shortfalls.prefix(3).map(\.line))
+            shortfalls: shortfalls.count, examples: shortfalls.prefix(3).map(\.line),
+            omitsVolumes: mode == .omitted)
     }
 }

@@ -16,7 +16,8 @@ extension BackupContents {
         var records: [Record] = inventory.items.map { item in
             switch item.place {
             case .elsewhere(let reason):
-                let reason: String = mode == .omitted ? Self.withoutVolumes : reason
+                let reason: String =
+                    mode == .omitted && reason != Self.exclusion ? Self.withoutVolumes : reason
                 return Record(subject: item.subject, place: nil, outcome: .missing(reason))
             case .local(let volume):
                 let place: VolumePlace =
