@@ -171,6 +171,18 @@ class RescueTests(unittest.TestCase):
                     shown, _ = self.exported()
                     self.assertTrue(self.exported(path=self.repaired()) == (shown, shown))
 
+    def test_runs_of_pages_are_overwritten_with_garbage(self):
+        chance = random.Random(SEED)
+        ends = sorted(max(pages) for pages in self.used.changes.values() if len(pages) > 1)
+        for first in chance.choices(ends, k=ROUNDS):
+            end = min(self.used.end, first + chance.choice([1, 2, 8]))
+            content = bytearray(self.used.bytes)
+            content[first * PAGE:end * PAGE] = chance.randbytes((end - first) * PAGE)
+            self.file.write_bytes(content)
+            certain = self.exported()[1]
+            self.assertEqual([key for key in certain if certain[key] != self.states[0].get(key)],
+                             [], (SEED, first, end))
+
     def test_a_file_that_is_cut_off(self):
         end = self.used.end // 2
         self.file.write_bytes(self.used.bytes[:end * PAGE + 1000])
@@ -209,9 +221,34 @@ class RescueTests(unittest.TestCase):
             self.assertIn(word, dump(self.file, action).out)
 
     def test_a_change_that_cannot_be_located_puts_every_value_in_doubt(self):
-        self.file.write_bytes(self.plain.bytes.replace(b"0000155", b"0000156"))
-        shown, certain = self.exported()
-        self.assertEqual((len(shown), certain), (300, {}))
+        free = [page for page in range(2, self.plain.end) if page not in self.plain.leaves
+                and b"/app/" in self.plain.bytes[page * PAGE:][:PAGE]]
+        for blank in [], free:
+            self.file.write_bytes(self.plain.without(blank).replace(b"0000155", b"0000156"))
+            shown, certain = self.exported()
+            self.assertEqual((len(shown), certain), (300, {}))
+
+    def test_an_old_leaf_in_place_of_the_top_branch(self):
+        top, leaf = self.member.branches[0], self.plain.leaves[0]
+        content = bytearray(self.member.bytes)
+        content[top * PAGE + 8:(top + 1) * PAGE] = self.plain.bytes[leaf * PAGE:][8:PAGE]
+        self.file.write_bytes(content)
+        self.judge(self.member, {top})
+        self.assertIn("outdated", dump(self.file, "verify").out)
+
+    def test_keys_that_only_the_log_has_changed_are_marked(self):
+        etcd = Etcd(members=1)
+        self.addCleanup(etcd.close)
+        etcd.start()
+        for key in "same", "changed":
+            etcd.etcdctl("put", key, "old")
+        etcd.etcdctl("snapshot", "save", etcd.path("old.db"))
+        etcd.etcdctl("put", "changed", "new")
+        etcd.kill(0, signal.SIGTERM)
+        shutil.copy(etcd.path("old.db"), etcd.path("m0/member/snap/db"))
+        found = documents(dump(etcd.path("m0"), "repair", etcd.path("new"), "--yes", "--json"))
+        self.assertEqual([one["key"] for one in found if one["part"] == "stale"], ["changed"])
+        self.assertEqual([one["first"] for one in found if one["part"] == "lostRevisions"], [4])
 
     def test_etcd_and_martlet_both_serve_the_repaired_snapshot(self):
         roots = [page for page in range(self.used.end)
@@ -243,6 +280,10 @@ class RescueTests(unittest.TestCase):
             out.writestr("snapshot", self.plain.bytes)
         forms = [("gzip", archive.read_bytes()), ("gzip", gzip.compress(self.plain.bytes)),
                  ("xz", lzma.compress(self.plain.bytes)), ("bzip2", bz2.compress(self.plain.bytes))]
+        with (zipfile.ZipFile(archive, "w", zipfile.ZIP_DEFLATED) as out,
+              out.open("snapshot", "w", force_zip64=True) as member):
+            member.write(self.plain.bytes)
+        forms.append(("gzip", archive.read_bytes()))
         if shutil.which("zstd"):
             run(["zstd", self.etcd.path("plain.db")])
             forms.append(("zstd", pathlib.Path(self.etcd.path("plain.db.zst")).read_bytes()))

@@ -13,7 +13,7 @@ import signal
 import socket
 import unittest
 
-from cluster import MARTLET, run, wait_for
+from cluster import MARTLET, Cluster, run, wait_for
 from etcd import Etcd
 
 SEED = int(os.environ.get("MARTLET_TEST_DAMAGE_SEED", 1))
@@ -164,6 +164,21 @@ class StartTests(unittest.TestCase):
         (self.replica / "keyspace/boot").write_text("running another-boot\n")
         code, start = self.verify()
         self.assertEqual((code, start["outcome"]), (0, "recovers"))
+        (self.replica / "keyspace").rename(self.data / "aside")
+        (self.replica / "keyspace").symlink_to(self.data / "aside")
+        self.assertEqual(self.verify()[0], 1)
+
+    def test_replicas_that_do_not_fit_the_layout(self):
+        cluster = self.enterContext(contextlib.closing(Cluster(nodes=0)))
+        cluster.up()
+        cluster.stop()
+        for command, text in (
+                ("mv replica-1 x; mv replica-2 replica-1; mv x replica-2", "files of replica-2"),
+                ("rm cluster.json", "cluster.json: it is missing")):
+            run(["sh", "-ec", command], cwd=cluster.directory)
+            done = run([MARTLET, "dump", cluster.directory, "verify"], check=False)
+            self.assertEqual(done.code, 1, done)
+            self.assertIn(text, done.out)
 
 
 if __name__ == "__main__":

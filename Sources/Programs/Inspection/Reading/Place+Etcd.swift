@@ -7,7 +7,10 @@ extension Place {
     ///
     /// - Parameter checksHash: nil checks it if anything follows the pages.
     private func etcdFault(_ pages: BoltPages, checksHash: Bool?) -> String? {
-        if let fault = decompressed?.fault { return fault }
+        if let fault = decompressed?.fault {
+            // gzip unpacks a Zip64 archive whole, but then misreads its length.
+            return (try? EtcdDatabase.checkHash(file)) == nil ? fault : nil
+        }
         guard checksHash ?? !pages.fileBytes.isMultiple(of: pages.pageBytes), !pages.isCutOff else {
             return nil
         }
@@ -31,16 +34,21 @@ extension Place {
         return try EtcdRescue(self, fault: fault)
     }
 
+    /// The entries of the log after `applied` that may change keys; nil without a readable log.
+    func etcdWrites(after applied: UInt64) -> [Described]? {
+        guard kind == .etcdDirectory else { return nil }
+        return try? EtcdEntries(folder: etcdLogPath, filesMax: 2).entries
+            .filter { $0.index > applied }.map { Described($0) }.filter(\.isWrite)
+    }
+
     /// Says if a data directory's database may lack writes that etcd has acknowledged.
     func noteEtcdWrites(after applied: UInt64) {
         guard kind == .etcdDirectory else { return }
-        guard let log = try? EtcdEntries(folder: etcdLogPath, filesMax: 2) else {
+        guard let writes = etcdWrites(after: applied) else {
             return Output.complain(
                 "martlet-dump: \(path) has no log; the last writes may be missing")
         }
-        guard
-            let later = log.entries.first(where: { $0.index > applied && Described($0).isWrite })
-        else { return }
+        guard let later = writes.first else { return }
         Output.complain(
             "martlet-dump: the database in \(path) may lack the last writes; the action"
                 + " `log --index \(later.index)..` shows them")

@@ -98,13 +98,14 @@ struct EtcdRescueReport {
         let (revision, isWhole): (Int64, Bool) = (rescue.history.revision, rescue.keepsHistory)
         // Clients have seen what is lost, and must list their keys again.
         let bump: String = isWhole ? "" : " --bump-revision 1000000000 --mark-compacted"
+        let restart: String = isWhole ? "" : "\nthen: restart all clients, to clear their caches"
         output.line(
             """
             repaired  \(changes) changes up to revision \(revision)
               history                         \(isWhole ? "kept" : "compacted")
               written to                      \(path)
             next: martlet store snapshot restore \(path) --data-dir NEW-DIR\(bump)
-              or: etcdutl snapshot restore \(path) --data-dir NEW-DIR
+              or: etcdutl snapshot restore \(path) --data-dir NEW-DIR\(restart)
             """,
             [
                 "part": "repaired", "changes": .integer(Int64(changes)),

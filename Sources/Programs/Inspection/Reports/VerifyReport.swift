@@ -82,7 +82,11 @@ struct VerifyReport {
     private mutating func replicas() {
         var paths: [String] = place.replicas.isEmpty ? [place.path] : place.replicas
         if !place.replicas.isEmpty {
-            paths += StartTrial.expectedReplicas(in: Files.folder(of: place.path))
+            let folder: String = Files.folder(of: place.path)
+            paths += StartTrial.expectedReplicas(in: folder)
+            for fault in triesStart ? DirectoryFault.all(inDataDirectory: folder) : [] {
+                damage(fault.path, nil, fault.reason, held: "the cluster's layout")
+            }
         }
         for path in Set(paths).sorted() {
             let before: Int = damaged + unreadable
@@ -99,6 +103,11 @@ struct VerifyReport {
         do {
             let report = StartReport(path: path, trial: try StartTrial(path), hasDamage: hasDamage)
             report.write(to: output)
+            if report.trial.outcome.kind != .opens,
+                let fault = DirectoryFault.preventingRebuild(of: path)
+            {
+                return damage(fault.path, nil, fault.reason, held: "the keyspace")
+            }
             // A cluster does not start its removed replicas.
             if report.trial.outcome.failure?.isRemoval == true, place.replicas.count > 1 { return }
             if report.isFault, !hasDamage { damaged += 1 }

@@ -17,13 +17,24 @@ struct EtcdHistory {
     let evidence: Evidence
     /// In order.
     private(set) var records: [EtcdRecord] = []
-    private(set) var losses: [EtcdLoss] = []
+    /// The losses whose keys are not known.
+    private var holes: [EtcdLoss] = []
     /// The newest revision that is known to have existed.
     private(set) var revision: Int64 = 1
     /// In key order, each with its places in `records`.
     private var keys: [(key: Bytes, places: [Int])] = []
     /// The file is damaged in a place that could not be found, so any value may be wrong.
     var doubtsAll: Bool = false
+    /// The size of a page, if some page holds garbage. Unlike zeros, garbage cannot be recognized
+    /// within a value, so every value that spans pages may be wrong.
+    var garbledPageBytes: Int?
+    /// The keys that entries of the log may have changed after the database was last written.
+    private var unsavedKeys: [KeyRange] = []
+    private var hasUnsavedRevocation: Bool = false
+    private var unsavedLoss: EtcdLoss?
+
+    /// In order.
+    var losses: [EtcdLoss] { holes + [unsavedLoss].compactMap { $0 } }
 
     init(_ tree: EtcdKeyTree, _ sweep: EtcdPageSweep, _ evidence: Evidence) {
         self.evidence = evidence
@@ -76,14 +87,24 @@ struct EtcdHistory {
             end != .end && !isSeam && end > EtcdPosition(revision: evidence.compactRevision + 1)
         if evidence.hasAllLeaves, !isNamed, !isSkipped { return }
         let isCertain: Bool = isNamed || isSkipped && evidence.isNewest
-        if !isCertain, !isSkipped, end != .end, let last = losses.last, !last.isCertain,
+        if !isCertain, !isSkipped, end != .end, let last = holes.last, !last.isCertain,
             gap.contains(last.range.lowerBound)
         {
-            losses[losses.count - 1].range = last.range.lowerBound..<end
+            holes[holes.count - 1].range = last.range.lowerBound..<end
         } else {
-            losses.append(
+            holes.append(
                 EtcdLoss(range: start..<end, isCertain: isCertain, hasExactStart: isNamed))
         }
+    }
+
+    /// Takes note of writes that only etcd's log has.
+    mutating func note(unsaved entries: [Described]) {
+        guard !entries.isEmpty, holes.last?.range.upperBound != .end else { return }
+        unsavedKeys = entries.flatMap(\.writes).map(\.range)
+        hasUnsavedRevocation = entries.contains { $0.writes.isEmpty }
+        unsavedLoss = EtcdLoss(
+            range: EtcdPosition(revision: revision + 1) ..< .end, isCertain: false,
+            hasExactStart: false)
     }
 
     /// Whether each key's changes above the compact revision follow from one another.
@@ -111,6 +132,13 @@ struct EtcdHistory {
     /// Whether the key of one of the `newest` records may really have had another state then.
     func mayBeStale(_ record: EtcdRecord, at revision: Int64) -> Bool {
         if doubtsAll || record.origin == .fragment { return true }
+        if let garbledPageBytes, record.spansPages(of: garbledPageBytes) { return true }
+        if revision == 0,
+            hasUnsavedRevocation && record.lease != 0
+                || unsavedKeys.contains(where: { $0.contains(record.key) })
+        {
+            return true
+        }
         // A free page can hold a key whose deletion has been compacted away.
         if record.origin == .looseLeaf,
             !evidence.isNewest || record.position.revision <= evidence.compactRevision
@@ -119,9 +147,9 @@ struct EtcdHistory {
         }
         // A change that has outlived a compaction was its key's last one up to that revision.
         let safe = max(record.position, EtcdPosition(revision: evidence.finishedRevision + 1))
-        let next: Int = losses.firstPlace { $0.range.upperBound > safe }
-        return next < losses.count
-            && (revision == 0 || losses[next].range.lowerBound.revision <= revision)
+        let next: Int = holes.firstPlace { $0.range.upperBound > safe }
+        return next < holes.count
+            && (revision == 0 || holes[next].range.lowerBound.revision <= revision)
     }
 }
 

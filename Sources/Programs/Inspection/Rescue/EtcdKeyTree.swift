@@ -45,6 +45,30 @@ struct EtcdKeyTree {
 
     var isWhole: Bool { lostPages.isEmpty && !hasDamagedLeaf }
 
+    /// Whether a whole tree ends before changes that its own transaction must have had. That is so
+    /// if the disk lost the write of a page, and the old content of that page is well formed.
+    func isOutdated(in file: BoltPages, _ root: EtcdRoot) -> Bool {
+        guard isWhole else { return false }
+        let end: EtcdPosition = max(
+            last?.next ?? .first, EtcdPosition(revision: root.compactRevision + 1))
+        var hasLaterChange: Bool = false
+        for number in 2..<max(2, file.count) {
+            guard let page = file.page(number, mayBeFree: true),
+                case let first?? = page.elements.first, case let final?? = page.elements.last
+            else { continue }
+            if page.bytes[first.key].elementsEqual("alarm".utf8) {
+                // A crash before the write of a meta page leaves a whole later transaction behind.
+                let other: EtcdRoot? = EtcdRoot(file, page: number, mayBeFree: true)
+                if let other, root.progress < other.progress { return false }
+            } else if page.kind == .leaf, number < file.pageEnd ?? 0,
+                let position = EtcdPosition(Bytes(page.bytes[final.key])), position >= end
+            {
+                hasLaterChange = true
+            }
+        }
+        return hasLaterChange
+    }
+
     /// For a whole tree that may not be the newest one.
     mutating func doubtEnd() {
         openGap(at: nil)

@@ -1,6 +1,7 @@
 import Basics
 import Bolt
 import Glibc
+import Objects
 
 /// The records of a leaf of the bucket `key`.
 ///
@@ -30,8 +31,25 @@ struct EtcdLeaf {
                 if Self.isWiped(page.bytes, rest, pageBytes, isKey: record.isDelete) { return nil }
                 record.origin = .fragment
             }
-            return record
+            return trustsZeros || !Self.isBrokenObject(record, page, pageBytes) ? record : nil
         }
+        // Damage that has made a record unreadable may have begun within the one before it.
+        for index in records.indices.dropFirst() where records[index] == nil {
+            records[index - 1]?.origin = .fragment
+        }
+    }
+
+    /// Whether a Kubernetes object has lost its end on a further page. kube-apiserver could not
+    /// list any object of its kind if it were restored.
+    private static func isBrokenObject(
+        _ record: EtcdRecord, _ page: BoltPage, _ pageBytes: Int
+    ) -> Bool {
+        guard record.spansPages(of: pageBytes), record.key.starts(with: "/registry/".utf8) else {
+            return false
+        }
+        let start: Int = record.value.lowerBound - page.offset
+        let value = Bytes(page.bytes[start..<start + record.value.count])
+        return value.hasPrefix(ProtobufEnvelope.magic) && (try? ProtobufEnvelope(value)) == nil
     }
 
     private static func blankSectors(_ page: BoltPage) -> [Int] {

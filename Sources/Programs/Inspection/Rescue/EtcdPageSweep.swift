@@ -18,7 +18,7 @@ struct EtcdPageSweep {
     /// Pages that may have held records which are now unreadable.
     private(set) var suspects: Set<Int> = []
     /// Those of them that are all zeros, or that the disk cannot read.
-    private(set) var blanks: Set<Int> = []
+    private var blanks: Set<Int> = []
     private var headless: Set<Int> = []
 
     /// Reads the pages before `end`.

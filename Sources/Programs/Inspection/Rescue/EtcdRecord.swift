@@ -46,7 +46,8 @@ struct EtcdRecord {
         case tree
         /// On an intact leaf that no branch leads to. The leaf may be a free page.
         case looseLeaf
-        /// Its own bytes are in doubt: it has a blank sector, or its leaf's header is lost.
+        /// Its own bytes are in doubt: it has a blank sector, the next record is unreadable, or its
+        /// leaf's header is lost.
         case fragment
     }
 
@@ -61,6 +62,11 @@ struct EtcdRecord {
     /// Offsets in the file.
     private(set) var value: Range<Int> = 0..<0
     private(set) var end: Int = 0
+
+    /// Whether the value reaches beyond the page on which its length is written.
+    func spansPages(of pageBytes: Int) -> Bool {
+        !value.isEmpty && (value.lowerBound - 1) / pageBytes != (value.upperBound - 1) / pageBytes
+    }
 
     /// Parses a position and the `KeyValue` after it, from the start of `range`. etcd writes the
     /// fields in order, so the record's end is found without its leaf's table.

@@ -17,8 +17,9 @@ struct EtcdRescue {
         guard file.lostMetaPages.isEmpty, !file.isCutOff, let number = file.root,
             let root = EtcdRoot(file, page: number, mayBeFree: false), let keys = root.keys
         else { return true }
-        return !root.damagedBuckets.isEmpty
-            || !EtcdKeyTree(file, keys, trustsZeros: hasRightHash, keepsRecords: false).isWhole
+        let tree = EtcdKeyTree(file, keys, trustsZeros: hasRightHash, keepsRecords: false)
+        return !root.damagedBuckets.isEmpty || !tree.isWhole
+            || !file.isSnapshot && tree.isOutdated(in: file, root)
     }
 
     /// Throws if nothing in the file is etcd's.
@@ -48,14 +49,18 @@ struct EtcdRescue {
         history = EtcdHistory(choice.tree, sweep, evidence)
         if !isRootExact || root.damagedBuckets.contains("lease") { adopt(leases: sweep.leases) }
         damage = Self.frameDamage(file, hasRoot: named != nil) + root.damage + choice.damage
-        let isExplained: Bool = !damage.isEmpty || !sweep.blanks.isEmpty
+        let isGarbled: Bool = damage.compactMap(\.offset).contains { offset in
+            file.bytes(ofPage: offset / file.pageBytes).map { !$0.isBlank($0.indices) } ?? false
+        }
+        if isGarbled { history.garbledPageBytes = file.pageBytes }
+        history.note(unsaved: place.etcdWrites(after: root.appliedIndex) ?? [])
         var fault: String? = fault
         if choice.tree.gaps.isEmpty, !history.isConsistent {
             fault = fault ?? "the changes of a key do not follow from one another"
             history.doubtsAll = true
         }
         guard let fault else { return }
-        if !isExplained { history.doubtsAll = true }
+        if damage.isEmpty { history.doubtsAll = true }
         damage.append(EtcdDamage(reason: fault, held: "a part of the database"))
     }
 
@@ -102,6 +107,11 @@ private struct Choice {
         self.root = root
         if let keys = root.keys { tree = EtcdKeyTree(file, keys, trustsZeros: trustsZeros) }
         (damage, isNewest) = (tree.damage, !root.damagedBuckets.contains("meta"))
+        // A snapshot's free pages can hold what etcd wrote while it was being copied.
+        guard root.keys != nil, !file.isSnapshot, tree.isOutdated(in: file, root) else { return }
+        (tree, isNewest) = (EtcdKeyTree(), false)
+        damage.append(
+            EtcdDamage(reason: "a page has outdated content", held: "a part of the bucket key"))
     }
 
     /// Takes the newest list of buckets on any page. Its tree counts as the newest only if no later

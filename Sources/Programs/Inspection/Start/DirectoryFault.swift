@@ -1,0 +1,43 @@
+import Basics
+import Glibc
+import Host
+import HostFiles
+import ReplicaCore
+
+/// Something that stops a start although it lies outside a replica's own files, so that a
+/// `StartTrial` cannot see it.
+struct DirectoryFault {
+    let path: String
+    /// It ends with the remedy.
+    let reason: String
+
+    /// Compares the replicas of a data directory with its `cluster.json`.
+    static func all(inDataDirectory folder: String) -> [DirectoryFault] {
+        let data = DataDirectory(folder)
+        guard let layout = try? data.readLayout() else {
+            let reason: String =
+                "it is missing or unreadable; put back a copy, or save the data with `repair`"
+            return [DirectoryFault(path: folder + "/cluster.json", reason: reason)]
+        }
+        return layout.replicas.compactMap { own in
+            let path: String = data.replicaPath(own.number)
+            guard let id = try? ReplicaDirectory(path).readIdentity()?.memberID, id != own.memberID,
+                let other = layout.replicas.first(where: { $0.memberID == id })
+            else { return nil }
+            return DirectoryFault(
+                path: path, reason: "it has the files of replica-\(other.number); move them there")
+        }
+    }
+
+    /// A rebuild replaces the folder `keyspace`, which fails for a link or a mount point.
+    static func preventingRebuild(of replica: String) -> DirectoryFault? {
+        let path: String = ReplicaDirectory(replica).keyspace
+        var (outer, inner): (stat, stat) = (stat(), stat())
+        guard unsafe stat(replica, &outer) == 0, unsafe lstat(path, &inner) == 0,
+            inner.st_mode & S_IFMT == S_IFLNK || inner.st_dev != outer.st_dev
+        else { return nil }
+        return DirectoryFault(
+            path: path,
+            reason: "a link or a mount point cannot be rebuilt; move its files to a plain folder")
+    }
+}
