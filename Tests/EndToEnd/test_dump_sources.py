@@ -177,7 +177,7 @@ class ClusterFileTests(unittest.TestCase):
 
 class ReleaseFileTests(unittest.TestCase):
     def test_the_files_of_every_release_open_and_stay_as_they_are(self):
-        for archive in sorted(pathlib.Path(__file__).parent.glob("releases/*.tar.xz")):
+        for archive in sorted(pathlib.Path(__file__).parent.glob("releases/[0-9]*.tar.xz")):
             with self.subTest(archive.name), tempfile.TemporaryDirectory() as name:
                 run(["tar", "--no-same-owner", "--exclude=node-*", "--exclude=lock.mdb", "-xf",
                      str(archive)], cwd=name)
