@@ -110,6 +110,7 @@ class SteeringTests(FuzzTools, unittest.TestCase):
         self.assertEqual((covered, missed), ("covered: nothing", "never reached: a second leader"))
         self.assertRegex(excluded, "^outside the bounds: a committed write, .*a member change$")
         self.assertRegex(verdict, "finished, ok, but never reached a second leader$")
+        self.assertIn("needs messages=2", done.err)
 
     def test_seeds_say_what_they_covered(self):
         *_, covered, missed, _ = self.fuzz("--seed 5 --only pause --replicas 1").out.splitlines()
@@ -120,6 +121,8 @@ class SteeringTests(FuzzTools, unittest.TestCase):
         for line, code, verdict in [
             ("--exhaust", 129, "lost write: 1/2 was acknowledged to a client"),
             ("--no-shrink", 129, r"lost write: operation \d+ was acknowledged .* power cut"),
+            ("--seed 5 --only pause --replicas 2 --no-shrink", 129,
+             r"(\d)001 acknowledges entry .* \(member (?:\1)001 is replica \1\)"),
             ("--exhaust --bounds changes=0", 1, "the planted bug cannot happen"),
             ("--seed 5 --only pause --replicas 1", 1, "the planted bug never happened"),
         ]:

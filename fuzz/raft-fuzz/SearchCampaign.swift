@@ -73,6 +73,9 @@ struct SearchCampaign {
             return .uncovered
         }
         let missed: Milestones = allowed.subtracting(reached)
+        if missed.contains(Milestones(.secondLeader)), search.bounds.starvesElections {
+            RaftFuzz.complain("An election among four or five voters needs messages=2.")
+        }
         // The default scopes promise every milestone. Chosen bounds promise nothing.
         let passes: Bool = missed.isEmpty || scopes.count == 1
         let gap: String = missed.isEmpty ? "" : ", but never reached \(missed)"

@@ -5,6 +5,16 @@ import WriteAheadLog
 
 /// What the checks are told, from calls that cannot throw as well.
 extension Simulation {
+    /// Raft's checks name members by their ids, but traces and reports show replicas.
+    func namingReplicas(in violation: Violation) -> Violation {
+        let numbers: [UInt64] = violation.message.split { !$0.isNumber }.compactMap { UInt64($0) }
+        let names: String =
+            replicas.filter { $0.lastMemberID != 0 && numbers.contains($0.lastMemberID) }
+            .map { "member \($0.lastMemberID) is replica \($0.number)" }.joined(separator: ", ")
+        guard !names.isEmpty else { return violation }
+        return Violation(kind: violation.kind, message: "\(violation.message) (\(names))")
+    }
+
     func checkCore(_ core: ReplicaCore, _ replica: SimulatedReplica) throws(Violation) {
         do throws(BrokenInvariant) { try core.checkInvariants() } catch {
             throw .correctness("invariant of replica \(replica.number): \(error)")

@@ -51,6 +51,7 @@ public struct SearchBounds: Sendable, CustomStringConvertible {
         guard members <= Self.membersMax else {
             throw Steering.Refusal(
                 description: "--bounds: voters and learners are at most \(Self.membersMax) together"
+                    + ", and learners is \(self[.learners]) here"
             )
         }
     }
@@ -86,6 +87,9 @@ public struct SearchBounds: Sendable, CustomStringConvertible {
             }
         })
     }
+
+    /// Whether the network holds too few messages for a candidate to ask a majority of the voters.
+    public var starvesElections: Bool { self[.messages] < self[.voters] / 2 }
 
     /// All bounds, as `init` takes them.
     public var description: String {

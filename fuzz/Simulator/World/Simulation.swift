@@ -132,6 +132,10 @@ public final class Simulation {
 
     /// Runs the seed: first with faults, then healed until the cluster serves and agrees again.
     public func run() throws(Violation) -> Outcome {
+        do throws(Violation) { return try runPhases() } catch { throw namingReplicas(in: error) }
+    }
+
+    private func runPhases() throws(Violation) -> Outcome {
         trace("seed \(options.seed): \(scenario.description)")
         defer {
             for replica in replicas {
