@@ -187,6 +187,21 @@ class Warnings(Tools, unittest.TestCase):
         self.kubectl("-n older annotate pvc/data martlet.io/backup-exclude=true")
         self.assertIn("backups do not hold", self.warnings("-n older secret/login")[1])
 
+    def test_the_claim_that_is_mounted_again_is_judged_by_its_own_past(self):
+        then = self.deploy("past", database("past", "old"),
+                           manifest("Secret", "login", "past", stringData={"PASSWORD": "a"}))
+        saved = self.save("past")
+        self.kubectl('-n past patch secret login -p {"stringData":{"PASSWORD":"b"}}')
+        self.kubectl("-n past set image deploy/db main=db:2")
+        upgraded = self.deploy("past")
+        # This changes the image and the claim at once.
+        self.deploy("past", database("past", "new"))
+        switch, image, password, backup = self.warnings(f"-n past --to {then}")
+        self.assertIn("persistentvolumeclaim/old stay as a later image left them", image)
+        self.assertIn("PASSWORD", password)
+        self.assertIn(saved, backup)
+        self.assertEqual(self.warnings(f"-n past --to {upgraded}"), [switch, backup])
+
     def test_a_hook_that_has_run_and_is_gone(self):
         chart = self.chart(
             "hooked", config("a", None, "{{ .Release.Revision }}"),

@@ -44,12 +44,14 @@ struct DataSurveyTests {
             (try app(image: "app:2"), "stay as app:2 left them"),
             (try app(word: "b"), "setting of ROOT_PASSWORD"),
         ] {
-            #expect(try survey(old, app()).mismatches.map { $0.text.contains(text) } == [true])
+            let certain = try survey(old, app()).mismatches.filter { !$0.needsHistory }
+            #expect(certain.map { $0.text.contains(text) } == [true])
         }
     }
 
     @Test func aClaimThatNothingCanHaveWrittenNeedsNoWarning() throws {
-        #expect(try survey(app(claim: "misspelt"), app()).mismatches.isEmpty)
+        let mended = try survey(app(claim: "misspelt"), app()).mismatches
+        #expect(mended.map(\.needsHistory) == [true])
         let readers = try ["app:2", "app:1"].map { try app(image: $0, mount: "readOnly: true") }
         #expect(try survey(readers[0], readers[1]).mismatches.isEmpty)
     }

@@ -8,6 +8,8 @@ package struct DataMismatch: Sendable {
     enum Setting: Sendable {
         case mounts
         case image(container: String)
+        /// The image, in those versions that mount one of these places.
+        case imageAt(Set<String>, container: String)
         case keys(Set<String>)
         case variables(Set<String>)
         case spec
@@ -32,6 +34,9 @@ package struct DataMismatch: Sendable {
         (self.claims, self.text) = (claims, text)
     }
 
+    /// Whether it holds only if the history shows another value of the setting.
+    package var needsHistory: Bool { if case .imageAt? = setting { true } else { false } }
+
     /// The setting in one version of the object.
     func value(in version: Object) -> Set<String> {
         func pairs(_ keys: Set<String>, _ values: [String: String]) -> Set<String> {
@@ -40,6 +45,13 @@ package struct DataMismatch: Sendable {
         return switch setting {
         case .mounts?: Set(Workload(version).mounts.map { "\($0.shown) \($0.path)" })
         case .image(let container)?: pairs([container], Workload(version).images)
+        case .imageAt(let places, let container)?:
+            pairs(
+                [container],
+                Workload(
+                    places.isDisjoint(with: Workload(version).mounts.map(\.shown))
+                        ? target : version
+                ).images)
         case .keys(let keys)?: pairs(keys, version.texts)
         case .variables(let names)?: pairs(names, Workload(version).variables)
         case .spec?: [version.spec.description]

@@ -28,7 +28,7 @@ extension DataSurvey {
         let settings = Set(
             changes.filter { $0.old.texts != $0.new.texts }.map { ObjectName($0.old) })
         let affected: [Workload] =
-            edited.map { Workload($0.old) }
+            edited.flatMap { [Workload($0.old), Workload($0.new)] }
             + workloads.filter { $0.controllerOwner == nil }.map(Workload.init)
             .filter { !$0.inputs.isDisjoint(with: settings) }
         let images = Set(

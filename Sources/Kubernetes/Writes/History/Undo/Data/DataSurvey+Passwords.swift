@@ -15,7 +15,7 @@ extension DataSurvey {
 
     var passwords: [DataMismatch] {
         var users: [ObjectName: [Workload]] = [:]
-        for workload in (workloads + restored).map(Workload.init) {
+        for workload in (workloads + restored + changes.map(\.new)).map(Workload.init) {
             for input in workload.inputs { users[input, default: []].append(workload) }
         }
         return changes.flatMap {
@@ -54,7 +54,7 @@ extension DataSurvey {
     private func passwordVariables(_ change: Change) -> [DataMismatch] {
         let workload = Workload(change.old)
         let (old, new) = (workload.variables, Workload(change.new).variables)
-        let data = workload.mounts.filter(holdsData)
+        let data = (workload.mounts + Workload(change.new).mounts).filter(holdsData)
         let names: [String] = old.keys.sorted().filter { name in
             guard let present = old[name], let earlier = new[name], present != earlier else {
                 return false

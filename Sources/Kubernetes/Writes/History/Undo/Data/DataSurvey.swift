@@ -33,7 +33,8 @@ package struct DataSurvey: Sendable {
 
     package var mismatches: [DataMismatch] {
         changes.flatMap(switchedVolumes) + removed.flatMap(abandonedVolumes)
-            + changes.flatMap(olderImages) + changes.flatMap(operatedSettings) + migrations
+            + changes.flatMap(olderImages) + changes.flatMap(imagesOnReturningVolumes)
+            + changes.flatMap(operatedSettings) + migrations
             + passwords
     }
 
@@ -97,14 +98,14 @@ package struct DataSurvey: Sendable {
         let (old, new) = (Workload(change.old), Workload(change.new))
         var seen: Set<String> = []
         return new.spec.allContainers.compactMap { container in
-            let sources = new.mounts(of: container).map(\.source)
+            let sources = new.mounts(of: container).map(\.shown)
             // A container may have been renamed along with its image.
             let present =
                 old.spec.allContainers.first { $0.name == container.name }
                 ?? old.spec.containers.first { new.images[$0.name] == nil }
             guard let present, present.image != container.image else { return nil }
             let shared = old.mounts(of: present).filter {
-                sources.contains($0.source) && holdsData($0)
+                sources.contains($0.shown) && holdsData($0)
             }
             guard !shared.isEmpty || Self.migrates(present), seen.insert(present.image).inserted
             else { return nil }
@@ -119,6 +120,25 @@ package struct DataSurvey: Sendable {
                     + "; an older version may not be able to read newer data")
             found.isUntried = cannotBePulled(present)
             return found
+        }
+    }
+
+    /// A volume that is mounted again may have met a newer image before the workload left it.
+    private func imagesOnReturningVolumes(_ change: Change) -> [DataMismatch] {
+        let new = Workload(change.new)
+        let present = Set(Workload(change.old).mounts.map(\.shown))
+        return new.spec.containers.compactMap { container in
+            let returning = new.mounts(of: container).filter {
+                !present.contains($0.shown) && holdsData($0)
+            }
+            guard !returning.isEmpty else { return nil }
+            let places = Set(returning.map(\.shown))
+            return DataMismatch(
+                change.new, .imageAt(places, container: container.name),
+                claims: claimNames(returning),
+                "will run the image \(container.image) again, but the files in "
+                    + "\(Wording.list(places.sorted())) stay as a later image left them; an older "
+                    + "version may not be able to read newer data")
         }
     }
 

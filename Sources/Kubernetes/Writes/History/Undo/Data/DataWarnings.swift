@@ -161,13 +161,14 @@ final class DataWarnings {
                 break
             }
             guard let step, step.revision > base else {
+                if found.needsHistory, values.isEmpty { return nil }
                 return found.isUntried && values.count == 1 ? nil : first
             }
             guard let value = step.after.map(found.value), value != wanted else { continue }
             values.insert(value)
             first = step.revision
         }
-        return base + 1
+        return found.needsHistory && values.isEmpty ? nil : base + 1
     }
 
     private func advice(for found: DataMismatch, change: Int64, _ survey: DataSurvey)
@@ -175,11 +176,11 @@ final class DataWarnings {
     {
         var start: Int64 = change
         for claim in survey.claims ?? [] where found.claims.contains(claim.name) {
+            let then = try await past.value(claim.key, at: max(change - 1, past.oldest))
+            guard let birth = then?.createRevision else { continue }
             guard try await isBackedUp(claim) else {
                 return "backups do not hold the data of \(ObjectName(claim))"
             }
-            let then = try await past.value(claim.key, at: max(change - 1, past.oldest))
-            guard let birth = then?.createRevision else { continue }
             // A claim that was restored or moved is in the backups from before that, too.
             let isNew = try await !reader.creation(ObjectName(claim), nil, at: birth).isByUndo
             start = min(start, isNew && birth > past.oldest ? birth : 0)
