@@ -41,16 +41,16 @@ class TwoHosts:
 
 
 class InstantTests(TwoHosts, unittest.TestCase):
-    def annotate(self, pod, node, key, value):
-        """Returns once the pod's agent knows, and takes the annotation back after the test."""
+    def annotate(self, pods, node, key, value):
+        """Returns once the pods' agent knows, and takes the annotation back after the test."""
         key = "martlet.io/backup-" + key
 
-        def change(word, is_set):
-            self.s1.kubectl("annotate", "pod", pod, word)
-            wait_for("the agent to know", lambda: is_set == (f'"{key}"' in self.s1.kubectl(
-                "get", "--raw", f"/api/v1/nodes/{node}/proxy/pods").out))
-        change(f"{key}={value}", True)
-        self.addCleanup(change, key + "-", False)
+        def change(word, count):
+            self.s1.kubectl("annotate", "pod", *pods.split(), word)
+            wait_for("the agent to know", lambda: count == self.s1.kubectl(
+                "get", "--raw", f"/api/v1/nodes/{node}/proxy/pods").out.count(f'"{key}"'))
+        change(f"{key}={value}", len(pods.split()))
+        self.addCleanup(change, key + "-", 0)
 
     def volume(self, machine, claim):
         return machine.data / "node/storage" / self.s1.get("pvc", claim)["spec"]["volumeName"]
@@ -87,6 +87,23 @@ class InstantTests(TwoHosts, unittest.TestCase):
         out = self.save(check=False).out
         self.assertEqual(out.count("exited with 7"), 1, out)
         self.assertNotIn(SKEW, out)
+
+    def test_3_a_lock_does_not_wait_for_a_slow_command_on_another_host(self):
+        locking, slow = self.volume(self.s1, "member-1"), ["member-0", "member-2"]
+        for key, value in ("before", "true"), ("after", "touch /data/unlocked"), ("pause", "3s"):
+            self.annotate("member-1", "s1", key, value)
+        self.annotate(" ".join(slow), "a1", "before",
+                      "touch /data/dumps; while [ -e /data/dumps ]; do sleep 0.1; done")
+        marks = [self.volume(self.a1, name) / "dumps" for name in slow]
+        with concurrent.futures.ThreadPoolExecutor() as pool:
+            saving = pool.submit(self.save, check=False)
+            wait_for("both dumps, and the end of the lock",
+                     lambda: all(path.exists() for path in [*marks, locking / "unlocked"]))
+            for mark in marks:
+                mark.unlink()
+            out = saving.result().out
+        self.assertEqual(out.count("a1: saved: as of one instant"), 2, out)
+        self.assertRegex(out, "node a1 did not pause in time|3000 ms was too short")
 
     def test_4_without_a_common_instant_the_other_pods_keep_their_copies(self):
         self.annotate("member-0", "a1", "pause", "1ms")

@@ -1,4 +1,5 @@
 import Basics
+import Dispatch
 import Host
 import HostFiles
 import Logging
@@ -59,11 +60,32 @@ struct BackupCommands: Sendable {
                     invalid.adding(commanding) { _ in "the pod's commands did not run: \(error)" })
                 return Problems()
             }
-            let result = Result { try body(invalid.adding(users) { $0.before.flatMap(pods.run) }) }
-            let late: Problems = Problems().adding(users) { $0.after.flatMap(pods.run) }
+            let result = Result { try body(run(commanding, after: invalid) { $0.before }) }
+            let late: Problems = run(commanding, after: Problems()) { $0.after }
             Files.remove(journal)
             try result.get()
             return late
         }
+    }
+
+    /// Runs the commands at once, because one pod may hold a lock until all have finished. Pods
+    /// that share a volume take turns, since they may write the same dump.
+    private func run(
+        _ users: [VolumeUser], after earlier: Problems,
+        _ command: @escaping @Sendable (VolumeUser) -> VolumeUser.Hook?
+    ) -> Problems {
+        let (failures, running) = (Locked<[String: String]>([:]), DispatchGroup())
+        for group in VolumeUser.groups(of: Array(Set(users.flatMap(\.volumes))), users: users) {
+            running.enter()
+            startThread("backup-command") {
+                for user in users.using(group) {
+                    let failure: String? = command(user).flatMap(pods.run)
+                    failures.withLock { $0[user.uid] = failure }
+                }
+                running.leave()
+            }
+        }
+        running.wait()
+        return earlier.adding(users) { user in failures.withLock { $0[user.uid] } }
     }
 }

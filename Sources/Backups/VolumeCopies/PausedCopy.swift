@@ -59,10 +59,14 @@ final class PausedCopy {
     func finish(
         pausing group: [String], in round: PauseRound, journal: String, isApart: () -> Bool
     ) throws -> [String: VolumeOutcome] {
-        try round.meet(at: .prepared)
+        // A pod with both commands may hold a lock, which stalls its clients as a pause does.
+        let locking = try pods.users(of: group).filter { $0.before != nil && $0.after != nil }
+        let seconds: UInt64 =
+            locking.map { UInt64(clamping: max(1, $0.pauseMax.wholeSeconds)) }.min() ?? 600
+        try round.meet(at: .prepared, seconds: seconds)
         let mappers: [String: Set<Int32>] = try findMappers()
         try catchUp()
-        try round.meet(at: .caughtUp)
+        try round.meet(at: .caughtUp, seconds: seconds)
         defer { resume() }
         try holdEntries(of: try pods.users(of: group))
         let users: [VolumeUser] = try pods.users(of: group)
