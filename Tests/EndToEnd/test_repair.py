@@ -285,6 +285,30 @@ class HostResticS3Tests(OnS3, unittest.TestCase):
 class NewResticFolderTests(InFolder, unittest.TestCase):
     program = NEW
 
+    @long
+    def test_a_lock(self):
+        """restic 0.14 ignores a damaged lock, and 0.18 gives up on it after half a minute."""
+        (self.files.path / "locks" / ("a" * 64)).write_bytes(self.random.randbytes(150))
+        self.report_damage()
+        self.repair()
+        self.assert_healed()
+
+    def test_a_full_disk_stops_the_repair_until_there_is_room(self):
+        run(["mount", "-t", "tmpfs", "-o", "size=200m", "tmpfs", self.location])
+        self.addCleanup(run, ["umount", "--lazy", self.location])
+        shutil.copytree(self.folder / "pruned", self.location, dirs_exist_ok=True)
+        flip(self.files.fullest_pack("data"), -10)
+        self.report_damage()
+        size = shutil.disk_usage(self.location).used + 32_000
+        run(["mount", "-o", f"remount,size={size}", self.location])
+        self.assertEqual(self.martlet("backup now", check=False).code, 1)
+        self.assertIn("the repair has stopped", health(self.martlet)["detail"])
+        self.assert_no_loss()
+        run(["mount", "-o", "remount,size=200m", self.location])
+        self.report_damage()
+        self.repair()
+        self.assert_healed()
+
 
 @needs_new
 class NewResticS3Tests(OnS3, unittest.TestCase):

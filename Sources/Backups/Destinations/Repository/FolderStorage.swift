@@ -43,7 +43,10 @@ struct FolderStorage: RepositoryStorage {
     func write(_ bytes: Bytes, to path: String) throws {
         let room = try DiskClaim(.backup, in: root, host: host)
         defer { room.release() }
-        try room.take(UInt64(bytes.count))
+        // A repair that has run out of room needs these two to put everything back.
+        if !path.hasPrefix("locks/"), !path.hasPrefix("index/") {
+            try room.take(UInt64(bytes.count))
+        }
         // As in restic, a group that may read `config` shares the repository.
         var status = stat()
         let isShared = unsafe stat(root + "/config", &status) == 0 && status.st_mode & S_IRGRP != 0
