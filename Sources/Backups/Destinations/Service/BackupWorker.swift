@@ -24,6 +24,10 @@ struct BackupWorker {
     /// The steps whose last failure was a repository's lock.
     private(set) var lockedOut: Set<BackupAction.Step> = []
 
+    /// Why the last `work` could not save. Without a schedule the planner does not try again, and
+    /// so forgets that failure before it is reported.
+    private(set) var saveFailure: String?
+
     var wasOnlyLockedOut: Bool { lockedOut.isSuperset(of: planner.failures.keys) }
 
     static var uptime: UInt64 { MonotonicTime.now().nanoseconds / 1_000_000_000 }
@@ -60,6 +64,7 @@ struct BackupWorker {
     /// throws only if the destination cannot be looked at.
     mutating func work(at destination: any BackupDestination) async throws {
         var done: [BackupAction] = []
+        saveFailure = nil
         func isNew(_ action: BackupAction) -> Bool {
             if case .upload = action { return !done.contains(action) }
             return !done.contains { $0.step == action.step }
@@ -79,13 +84,14 @@ struct BackupWorker {
                 planner.note(
                     action, failure: CommandError(wrapping: error).message,
                     isFull: cause == .full, uptime: Self.uptime)
+                if action.step == .save { saveFailure = failure(of: [.save]) }
             }
         }
     }
 
     /// Adds the result of a requested backup.
     func report(to answer: inout BackupJournal.Answer, failure: String?) {
-        if let failure = failure ?? self.failure(of: [.save]) {
+        if let failure = failure ?? saveFailure ?? self.failure(of: [.save]) {
             return answer.failures.append(failure)
         }
         answer.written += catalogue.items.suffix(1).map(\.location)
