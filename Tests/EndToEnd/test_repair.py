@@ -60,7 +60,7 @@ class Fixture:
         cls.keys = dict(pair.split("=") for pair in S3_KEYS)
         cls.env = {**os.environ, **cls.keys, "PATH": f"{cls.folder}/bin:{os.environ['PATH']}",
                    "RESTIC_HOST": "laptop", "RESTIC_REPOSITORY_FILE": "/absent",
-                   "RCLONE_DRY_RUN": "true"}
+                   "RESTIC_CACERT": "/absent", "RCLONE_DRY_RUN": "true"}
         cls.files = ResticFiles(cls.program, cls.folder / "repository", cls.folder / "key")
         cls.location = "s3:http://127.0.0.1:9000/backups/a" if cls.is_s3 else str(cls.files.path)
         if cls.is_s3:
@@ -259,6 +259,18 @@ class OnS3(Everywhere):
                         "--backup-password-file=key"], cwd=self.folder, env=self.env, check=False)
         self.assertRegex(done.err, "Access Key Id you provided.*check AWS_ACCESS_KEY_ID")
 
+    def test_other_mistakes_are_named_and_are_no_damage(self):
+        for place, certificate, cause in [
+            ("http://127.0.0.1:9000/b", "", "Bucket name"),
+            ("https://127.0.0.1:9000/backups", "", "TLS handshake|HTTPS client"),
+            # restic 0.14 does not know the variable.
+            ("https://127.0.0.1:9000/backups", "/absent", "/absent|TLS handshake|HTTPS client"),
+        ]:
+            done = run([MARTLET, "backup", "list", f"s3:{place}/a", "--backup-password-file=key"],
+                       cwd=self.folder, env={**self.env, "RESTIC_CACERT": certificate}, check=False)
+            self.assertRegex(done.err, cause)
+            self.assertNotRegex(done.err, "damaged|message_type")
+
     def test_a_repair_that_cannot_run_says_why_and_backups_go_on(self):
         self.flip(self.files.fullest_pack("data"))
         self.report_damage()
@@ -301,12 +313,14 @@ class NewResticFolderTests(InFolder, unittest.TestCase):
         self.report_damage()
         size = shutil.disk_usage(self.location).used + 32_000
         run(["mount", "-o", f"remount,size={size}", self.location])
-        self.assertEqual(self.martlet("backup now", check=False).code, 1)
+        self.assertIn("too full", self.martlet("backup now", check=False).err)
         self.assertIn("the repair has stopped", health(self.martlet)["detail"])
         self.assert_no_loss()
         run(["mount", "-o", "remount,size=200m", self.location])
         self.report_damage()
-        self.repair()
+        # A prune follows a full disk, and replaces intact files too.
+        self.martlet("backup now")
+        self.assertEqual(len(list(self.files.path.glob("damaged/data/*"))), 1)
         self.assert_healed()
 
 

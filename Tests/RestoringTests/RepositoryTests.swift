@@ -49,6 +49,7 @@ struct RepositoryTests {
             "unable to open config file: Stat: Access Denied.": .wrongKeys,
             "unable to open config file: dial tcp: lookup s3: no such host": .other,
             "open /r/data/00/00ab: no such file or directory": .damaged,
+            "open /tmp/restic-1: no such file or directory": .other,
             "write /r/data/00/00ab: no space left on device": .full, "": .other,
         ]
         for (text, cause) in causes {
@@ -74,9 +75,11 @@ struct RepositoryTests {
 
     @Test func resticGetsOnlyTheVariablesThatCannotHideABackup() {
         let names = ["RESTIC_HOST", "RESTIC_NEW", "RESTIC_PACK_SIZE", "RESTIC_CACERT", "HOME"]
+        #expect(names.filter { !ResticEnvironment.hides($0, from: "dump", on: "/r") } == ["HOME"])
         for (command, count) in ["snapshots": 3, "backup": 2] {
             #expect(
-                names.filter { ResticEnvironment.hides($0, from: command) }[...] == names[..<count])
+                names.filter { ResticEnvironment.hides($0, from: command, on: "s3:https://h/b") }[
+                    ...] == names[..<count])
         }
     }
 

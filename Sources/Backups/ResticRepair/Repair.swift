@@ -27,6 +27,9 @@ package struct Repair {
 
     /// The folder that keeps a copy of every file that was taken out or replaced.
     package static let keptFolder: String = "damaged"
+    /// The host name in a repair's lock. If the lock named this host, restic would send SIGHUP to
+    /// its process to see whether it still runs.
+    package static let lockHolder: String = "(martlet repair)"
     /// Keeps an index file under the 8 MiB that the format allows.
     private static let blobsPerIndex: Int = 20_000
 

@@ -16,10 +16,6 @@ struct RepairLock {
         let pid: Int
     }
 
-    /// No host has this name. If the lock named this host, restic would send SIGHUP to its process
-    /// to see whether it still runs.
-    private static let holder: String = "(martlet repair)"
-
     private let storage: any RepositoryStorage
     private let key: MasterKey
     private var file: RepositoryFile
@@ -34,7 +30,7 @@ struct RepairLock {
                 guard let other = try key.decode(Content.self, from: try storage.read(path)) else {
                     continue
                 }
-                guard other.hostname == Self.holder else {
+                guard other.hostname == Repair.lockHolder else {
                     throw RepositoryInUse(
                         description: "by PID \(other.pid) on \(other.hostname ?? "another host")")
                 }
@@ -62,7 +58,7 @@ struct RepairLock {
         throws -> RepositoryFile
     {
         let bytes: Bytes = try key.encode(
-            Content(time: now.rfc3339, exclusive: false, hostname: holder, pid: 0))
+            Content(time: now.rfc3339, exclusive: false, hostname: Repair.lockHolder, pid: 0))
         let file = RepositoryFile(.locks, RepositoryFile.id(of: bytes))
         do { try storage.store(bytes, at: file.path) } catch {
             try? storage.remove(file.path)

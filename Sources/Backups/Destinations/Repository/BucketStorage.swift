@@ -16,7 +16,9 @@ struct BucketStorage: RepositoryStorage {
         // The scheme, the host, the bucket and the folders.
         let parts: [Substring] = restic.location.trimmingPrefix("s3:").split(separator: "/")
         root = ":s3:" + parts.dropFirst(2).joined(separator: "/")
-        let environment: [String: String] = ResticEnvironment.current
+        let environment: [String: String] = ResticEnvironment.current.filter {
+            !ResticEnvironment.hides($0.key, from: nil, on: restic.location)
+        }
         let hidden = environment.keys.filter { $0.hasPrefix("RCLONE_") || $0 == "AWS_CA_BUNDLE" }
         let passed: [String] = [
             ("s3-region", "AWS_DEFAULT_REGION"), ("ca-cert", "RESTIC_CACERT"),

@@ -1,7 +1,15 @@
+import HostFiles
+import ResticRepair
+
 /// Why a repository cannot be used, in one line that names the cause and the way out.
 package struct RepositoryError: Error, CustomStringConvertible {
     package enum Cause: Sendable {
         case wrongPassword, wrongKeys, locked, full, absent, damaged, silent, other
+    }
+
+    /// How restic 0.18 prints its last words under `--json`.
+    private struct ExitError: Decodable {
+        let message: String
     }
 
     /// Before 0.17, restic exits with 1 whatever the cause. The first match counts.
@@ -16,7 +24,7 @@ package struct RepositoryError: Error, CustomStringConvertible {
         ),
         (.locked, ["already locked"]),
         (.full, ["no space left", "quota exceeded", "minimum free"]),
-        (.other, ["dial tcp", "denied", "connection reset", "timeout"]),
+        (.other, ["dial tcp", "denied", "connection reset", "timeout", "certificate", "tls cert"]),
         (
             .damaged,
             [
@@ -49,6 +57,9 @@ package struct RepositoryError: Error, CustomStringConvertible {
                 "\(subject): \(detail) (check AWS_ACCESS_KEY_ID and AWS_SECRET_ACCESS_KEY, and"
                     + " what they may do in that bucket)"
             case .silent: "\(subject) does not answer" + (detail.isEmpty ? "" : ": \(detail)")
+            case .locked where detail.contains(Repair.lockHolder):
+                "\(subject) is locked by a repair; `martlet backup now` waits for it, or takes it"
+                    + " up again if it was interrupted"
             case .locked:
                 "\(subject) is locked (\(detail)); if nothing uses it, run"
                     + " `restic -r \(location) unlock --remove-all`"
@@ -61,14 +72,17 @@ package struct RepositoryError: Error, CustomStringConvertible {
 
     /// From what a failed restic has printed.
     package init(_ location: String, status: Int32, errorText: String) {
-        let lines = errorText.split(whereSeparator: \.isNewline).suffix(200)
+        let printed = errorText.split(whereSeparator: \.isNewline).suffix(200)
+        let lines: [Substring] = printed.flatMap { line -> [Substring] in
+            let wrapped: ExitError? = try? JoinCoding.decode(Array(line.utf8))
+            return wrapped?.message.split(separator: "\n") ?? [line]
+        }
         for (cause, phrases) in Self.signs {
             let line = lines.last { line in phrases.contains { line.lowercased().contains($0) } }
             guard let line else { continue }
-            let lacksData: Bool =
-                cause == .absent && !errorText.contains("unable to open config file")
-                && !line.contains("<config/")
-            self.init(location, lacksData ? .damaged : cause, Self.detail(line))
+            let found: Cause =
+                cause == .absent ? Self.absence(line, in: errorText, at: location) : cause
+            self.init(location, found, Self.detail(line))
             self.errorText = errorText
             return
         }
@@ -82,10 +96,23 @@ package struct RepositoryError: Error, CustomStringConvertible {
         let found = RepositoryError(location, status: 1, errorText: String(retry ?? ""))
         let isFinal: Bool =
             [.absent, .wrongKeys].contains(found.cause)
-            || ["connection refused", "no such host", "x509:"].contains {
-                retry?.contains($0) == true
-            }
+            || ["connection refused", "no such host", "x509:", "HTTPS client", "Bucket name"]
+                .contains {
+                    retry?.contains($0) == true
+                }
         self = isFinal ? found : RepositoryError(location, .silent, retry.map(Self.detail) ?? "")
+        self.errorText = String(retry ?? "")
+    }
+
+    /// A missing file is damage only if it is one of the repository's, and not one of this host's.
+    private static func absence(_ line: Substring, in text: String, at location: String) -> Cause {
+        if text.contains("unable to open config file") || line.contains("<config/") {
+            return .absent
+        }
+        let marks: [String] = ["data", "index", "keys", "snapshots"].map { "\(location)/\($0)" }
+        let isOwn: Bool =
+            line.contains("key does not exist") || marks.contains { line.contains($0) }
+        return isOwn ? .damaged : .other
     }
 
     /// Leaves out the random delay of a retry, so that one cause always has the same text.

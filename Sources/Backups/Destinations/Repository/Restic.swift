@@ -70,7 +70,8 @@ package final class Restic: Sendable {
     /// As `run`, for a first command that takes no lock and can be repeated.
     ///
     /// restic 0.18 retries for 15 minutes even if the bucket is missing or the keys are wrong. So a
-    /// silent run is ended early to see its warnings, and repeated if they name neither cause.
+    /// silent run is ended early to see its warnings, and repeated unless they name such a cause.
+    /// If the second run fails with warnings too, they are the error.
     @discardableResult
     func ask(_ arguments: [String], patience: Duration = .seconds(180)) throws -> HostProgram.Result
     {
@@ -78,7 +79,7 @@ package final class Restic: Sendable {
             do { return try run(arguments, patience: short) } catch let error as RepositoryError
                 where error.cause == .silent
             {
-                continue
+                if short > .seconds(4), !error.errorText.isEmpty { throw error }
             }
         }
         return try run(arguments, patience: patience)
@@ -126,7 +127,9 @@ package final class Restic: Sendable {
         else { throw Files.failure("cannot run", "restic") }
         let process = Files.resolved("/proc/self") ?? "/proc/\(getpid())"
         var words: [String] = ResticEnvironment.current.keys
-            .filter { ResticEnvironment.hides($0, from: arguments.first) }.map { "--unset=\($0)" }
+            .filter { ResticEnvironment.hides($0, from: arguments.first, on: location) }.map {
+                "--unset=\($0)"
+            }
         if let workFolder { words.append("TMPDIR=\(workFolder)/scratch") }
         words += [
             try HostProgram.require("restic"), "--repo=\(location)", "--quiet",

@@ -3,10 +3,10 @@ import Glibc
 /// Decides which `RESTIC_*` variables restic gets. A shell may set them for the user's other
 /// backups, where `RESTIC_HOST`, for one, would hide all snapshots of other hosts.
 package enum ResticEnvironment {
-    /// The beginnings of the names that are needed to reach a repository.
-    private static let access: [String] = [
-        "RESTIC_CACERT", "RESTIC_TLS_", "RESTIC_AWS_", "RESTIC_HTTP_", "RESTIC_KEY_HINT",
-        "RESTIC_FEATURES",
+    /// The beginnings of the names that are needed, by the beginning of the repository's location.
+    private static let access: [String: [String]] = [
+        "": ["RESTIC_KEY_HINT"], "s3:": ["RESTIC_AWS_", "RESTIC_HTTP_", "RESTIC_FEATURES"],
+        "s3:https:": ["RESTIC_CACERT", "RESTIC_TLS_"],
     ]
     private static let tuning: [String] = ["RESTIC_COMPRESSION", "RESTIC_PACK_SIZE"]
 
@@ -22,8 +22,9 @@ package enum ResticEnvironment {
     }
 
     /// Whether the variable is unset for this command of restic. An unknown `RESTIC_*` always is.
-    package static func hides(_ name: String, from command: String?) -> Bool {
-        let allowed: [String] = access + (["backup", "prune"].contains(command) ? tuning : [])
+    package static func hides(_ name: String, from command: String?, on location: String) -> Bool {
+        let needed: [String] = access.filter { location.hasPrefix($0.key) }.flatMap(\.value)
+        let allowed: [String] = needed + (["backup", "prune"].contains(command) ? tuning : [])
         return name.hasPrefix("RESTIC_") && !allowed.contains { name.hasPrefix($0) }
     }
 }
