@@ -101,6 +101,21 @@ import Testing
         }
     }
 
+    @Test(arguments: [false, true])
+    func `A restore waits for terminating pods whose claims are newer`(isWhole: Bool) throws {
+        let (claim, volume) = try storage("data-db-0")
+        let pods = try [pod("db-2", using: ["data-db-2"]), pod("web", using: ["cache"])].map {
+            $0.edited { $0.metadata["deletionTimestamp"] = "2027-01-01T00:00:00Z" }
+        }
+        let part = isWhole ? shop : ObjectName(claim)
+        let outcome = try restore(
+            PartRestore(part, as: part), saved: [claim, volume], now: [claim, volume] + pods)
+        let new = try outcome.written("new-data-db-0")
+        let hold = try JSON.parse(try #require(new.annotation("martlet.io/swap-hold")))
+        #expect(hold.path("pods", "db-2") == .string(pods[0].uid))
+        #expect(hold["pods"]?.objectValue?.count == (isWhole ? 2 : 1))
+    }
+
     @Test func `A lock follows claims only if no member keeps its data`() throws {
         func lock(_ name: String, of scope: String, _ key: String) throws -> Object {
             try make(.configMap, name).edited {

@@ -19,13 +19,15 @@ extension Rewinder {
         guard !rewind.newVolumes.values.contains(where: \.isMove) else { return }
         let stopped = Dictionary(grouping: podsWithReplacedData(), by: \.namespace)
         var holds: [String: String] = [:]
-        for (namespace, users) in stopped.sorted(by: { $0.key < $1.key }) {
-            let pods: [Object] = users + settlePeers(of: users, in: namespace)
+        for namespace in Set(rewind.newVolumes.keys.map(\.namespace)).union(stopped.keys).sorted() {
+            let users: [Object] = stopped[namespace] ?? []
+            let pods: [Object] = users + settlePeers(in: namespace)
+            guard !pods.isEmpty else { continue }
             holds[namespace] = hold(for: pods, in: namespace)
             let names: [String] = Set(pods.map { ObjectName($0).description }).sorted()
-            if names.count > 1 {
+            if names.count > 1 || users.isEmpty {
                 outcome.notes.append(
-                    "the new pods start when \(Self.listed(names)) have all stopped")
+                    "the new pods wait for \(Self.listed(names)) to stop")
             }
         }
         for write in outcome.writes where write.object.kind == .persistentVolume {
@@ -53,24 +55,31 @@ extension Rewinder {
         }
     }
 
-    /// Deals with the other members of these pods' StatefulSets, whose data is not restored. It
-    /// stops and returns those that the restore scales away, and warns of those that stay.
-    private func settlePeers(of pods: [Object], in namespace: String) -> [Object] {
+    /// Deals with the pods whose claims are not restored, and returns those to wait for.
+    ///
+    /// Of a restored StatefulSet, it stops the members that are scaled away, and warns of those
+    /// that stay. The restore of a namespace also waits for any terminating pod with a claim.
+    private func settlePeers(in namespace: String) -> [Object] {
         guard !rewind.newVolumes.isEmpty else { return [] }
-        let owners = pods.compactMap(\.controllerOwner).filter { $0.kind == "StatefulSet" }
-        let (sets, stopped) = (Set(owners.map(\.uid)), Set(pods.map(\.uid)))
-        var surplus: [Object] = []
+        let restored = Set(rewind.newVolumes.keys.map(\.name))
+        // The claims tell the members, even if the StatefulSet and its other pods are gone.
+        let stems = Set(restored.compactMap(Self.stem))
+        let isNamespace: Bool = rewind.subjects.contains(where: \.isState)
+        var awaited: [Object] = []
         var staying: [String] = []
-        for peer in list(.pod, in: namespace) where !stopped.contains(peer.uid) {
-            guard let owner = peer.controllerOwner, sets.contains(owner.uid), !peer.hasFinished
-            else { continue }
-            let claims: [ObjectName] = peer.claimNames.map {
-                ObjectName(.persistentVolumeClaim, namespace: namespace, name: $0)
+        for peer in list(.pod, in: namespace) where !peer.hasFinished {
+            let claims: [String] = peer.claimNames
+            guard !claims.isEmpty, restored.isDisjoint(with: claims) else { continue }
+            let isMember: Bool = claims.contains {
+                $0.hasSuffix(peer.name) && Self.stem(of: $0).map(stems.contains) == true
             }
-            if growths.contains(where: { claims.contains(where: $0.removes) }) {
+            if peer.isBeingDeleted {
+                // On a lost node, an unrelated pod would hold up the restore for good.
+                if isMember || isNamespace && !isOnLostNode(peer) { awaited.append(peer) }
+            } else if isMember, isSurplus(peer) {
                 outcome.add(.delete(peer), identity: Bytes(peer.uid.utf8))
-                surplus.append(peer)
-            } else if !claims.contains(where: { rewind.newVolumes[$0] != nil }) {
+                awaited.append(peer)
+            } else if isMember {
                 staying.append(ObjectName(peer).description)
             }
         }
@@ -79,7 +88,36 @@ extension Rewinder {
                 "\(Self.listed(staying)) will go on running with the present data; if the members"
                     + " of that StatefulSet replicate, restore all their claims in one command")
         }
-        return surplus
+        return awaited
+    }
+
+    /// The name of a member's claim without its ordinal; nil if it has none.
+    private static func stem(of claim: String) -> Substring? {
+        guard let dash = claim.lastIndex(of: "-"), UInt64(claim[dash...].dropFirst()) != nil else {
+            return nil
+        }
+        return claim[..<dash]
+    }
+
+    /// Whether the pod's StatefulSet, as it is after the commit, has no such member.
+    private func isSurplus(_ pod: Object) -> Bool {
+        guard let name = pod.controllerOwner.flatMap({ ObjectName($0, of: pod) }),
+            name.kind == .statefulSet, let set = outcome.write(to: name)?.object ?? object(name)
+        else { return false }
+        let members = Growth(set, from: nil)
+        return pod.claimNames.contains {
+            let claim = ObjectName(.persistentVolumeClaim, namespace: pod.namespace, name: $0)
+            return members.surplusPod(of: claim) == ObjectName(pod)
+        }
+    }
+
+    private func isOnLostNode(_ pod: Object) -> Bool {
+        guard let name: String = pod.asPod.spec.nodeName.ifPresent,
+            let node: Object = object(ObjectName(.node, namespace: "", name: name))
+        else { return false }
+        return CoreV1.Node(node).status.conditions.contains {
+            $0.type == "Ready" && $0.status == "Unknown"
+        }
     }
 
     private func hold(for pods: [Object], in namespace: String) -> String {
