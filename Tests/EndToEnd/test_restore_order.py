@@ -13,7 +13,7 @@ from network import require_isolated_root
 from pods import resource
 from test_host_runbooks import CLAIM
 from test_join import PROCESS
-from test_restore_part import create, template, workload
+from test_restore_part import create, template, user, workload
 
 FLAGS = ["--disable", "proxy,dns,ingress"]
 # It puts off its end while its volume has the file `linger`.
@@ -94,6 +94,27 @@ class OrderTests(unittest.TestCase):
         self.kubectl("scale statefulset db --replicas=3")
         wait_for("db-2", lambda: (path := self.volume(2)) and (path / "started").exists())
         self.swap("backup restore backups -n default", slow=2, position=1)
+
+    def test_the_objects_and_all_claims_come_from_one_backup(self):
+        self.start(self.data, *PROCESS, nodes=1)
+        for name in "db-0", "db-1":
+            create(self.cluster, "default",
+                   resource("PersistentVolumeClaim", "data-" + name, spec=CLAIM),
+                   resource("Pod", name, spec=user("data-" + name, MEMBER)))
+        self.kubectl("wait --for=condition=Ready pod --all --timeout=55s")
+        self.kubectl("create configmap login --from-literal=word=old")
+        (self.volume(0) / "word").write_text("old")
+        self.martlet("backup save backups/1.backup --with-volumes")
+        self.kubectl('patch configmap login -p {"data":{"word":"new"}}')
+        (self.volume(0) / "word").write_text("new")
+        self.kubectl("annotate pod db-1 martlet.io/backup-before=false")
+        save = [MARTLET, "backup", "save", "backups/2.backup", "--with-volumes"]
+        self.assertEqual(run(save, cwd=self.folder, check=False).code, 3)
+        out = self.martlet("backup restore backups -n default --yes")
+        self.assertIn("so that it matches the other claims", out)
+        self.assertNotRegex(out, "may not fit|has a newer good copy")
+        self.assertEqual(self.kubectl("get configmap login -ojsonpath={.data.word}"), "old")
+        self.assertEqual((self.volume(0) / "word").read_text(), "old")
 
     def test_a_backup_from_before_a_rollback_is_passed_over(self):
         self.start(self.data)

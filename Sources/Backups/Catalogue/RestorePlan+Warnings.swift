@@ -41,6 +41,19 @@ extension RestorePlan {
     /// The namespaces whose chosen copies do not show one instant.
     package var skews: [NamespaceSkew] { units.flatMap { Self.skews(of: choices(in: $0)) } }
 
+    /// One sentence for each namespace that gets data from another backup than its objects.
+    package func mismatches(withObjectsOf location: String) -> [String] {
+        units.compactMap { unit in
+            guard let other = choices(in: unit).first(where: { $0.source.location != location }),
+                let namespace: String = other.copy.record.namespace
+            else { return nil }
+            return
+                "the objects of namespace \(namespace), such as passwords and images, may not fit"
+                + " its data from another backup; `martlet backup restore"
+                + " \(other.source.location) -n \(namespace)` takes both from that one"
+        }
+    }
+
     /// Why the newest backup that lists the subject gives it no data; nil if none lists it.
     package func reason(forLacking subject: String) -> String? {
         guard let copy = candidates[subject]?.first?.copy else { return nil }

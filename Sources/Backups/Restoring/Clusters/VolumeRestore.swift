@@ -257,8 +257,12 @@ package struct VolumeRestore {
             + waiting.map { "when \($0) connects, it fetches the volumes that it has lost" }
     }
 
-    /// Names the namespaces whose volumes may not show one instant afterwards.
-    var notesOnInstants: [String] { (plan?.skews.map(\.text) ?? []) + notesOnSplitNamespaces }
+    /// Names the namespaces whose objects and volumes may not show one instant afterwards.
+    var notesOnInstants: [String] {
+        guard let plan, let main else { return [] }
+        return plan.skews.map(\.text) + plan.mismatches(withObjectsOf: main.shown)
+            + notesOnSplitNamespaces
+    }
 
     /// One note for each namespace with restored volumes on several hosts. Another host keeps the
     /// volumes that it still has, so they may be newer than the rest.

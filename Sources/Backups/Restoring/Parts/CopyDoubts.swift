@@ -21,7 +21,8 @@ struct CopyDoubts {
         let samples = choices.isEmpty ? [] : shelf.samples()
         let lines: [String] = choices.flatMap { doubts(about: $0, samples) }
         guard workflow.request.time == nil, shelf.hasChoice else { return lines }
-        let elsewhere = workflow.listed.filter { !$0.location.hasPrefix(workflow.request.source) }
+        let sources = [workflow.request.source, DataDirectory(workflow.request.source).path]
+        let elsewhere = workflow.listed.filter { !sources.contains(where: $0.location.hasPrefix) }
         return lines + choices.compactMap { newerCopy(than: $0, among: elsewhere) }
     }
 

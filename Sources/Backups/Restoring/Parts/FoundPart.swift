@@ -4,8 +4,8 @@ import Host
 import HostFiles
 
 /// Claims of one namespace, or a whole namespace, as the backups of one cluster hold them: the
-/// objects from the newest backup that has them, and the data as a `RestorePlan` chooses it. No
-/// data is later than the time asked.
+/// objects from the newest backup that has them or from that of the data, which a `RestorePlan`
+/// chooses. No data is later than the time asked.
 struct FoundPart {
     /// No backup knows of the part.
     struct Absence: Error, CustomStringConvertible {
@@ -20,6 +20,8 @@ struct FoundPart {
     private(set) var origin: String?
     private(set) var copies: PlannedCopies
     private(set) var notes: [String] = []
+    /// The backup that gives the objects; nil if they are as of a time that was asked for.
+    private var sourceOfObjects: (any OpenBackup)?
     private let request: RestoreRequest
 
     /// Whether a claim of the namespace wants no backup, and so may come back empty.
@@ -45,6 +47,32 @@ struct FoundPart {
         }
         notes += plan.empty.map { "\($0) had no data yet, and gets none" }
         try requireAll()
+        try matchObjectsToData()
+    }
+
+    /// What the preview says about the chosen copies.
+    var warnings: [String] {
+        let mismatches = sourceOfObjects.map { plan.mismatches(withObjectsOf: $0.shown) } ?? []
+        return plan.warnings.map(\.text) + plan.skews.map(\.text) + mismatches
+    }
+
+    /// If all data was set back to one backup, the objects go back with it, because a newer
+    /// password or image may not fit that data. They stay if that backup has other claims.
+    private mutating func matchObjectsToData() throws {
+        let choices: [RestorePlan.Choice] = plan.choices
+        guard let newer = sourceOfObjects, newer.contents.mode != .omitted,
+            let first = choices.first, first.source.location != newer.shown,
+            choices.allSatisfy({ $0.source.id == first.source.id }),
+            newer.made.seconds.saturatingSubtract(first.source.time).magnitude
+                <= RestorePlan.setbackSecondsMax
+        else { return }
+        let backup: any OpenBackup = try copies.backup(of: first)
+        let found: PartObjects = try backup.objects(of: name, at: nil)
+        guard found.hasPart, found.claims.map(\.name) == namespace?.claims.map(\.name),
+            found.claims.map(\.isExcluded) == namespace?.claims.map(\.isExcluded)
+        else { return }
+        (namespace, sourceOfObjects) = (found, backup)
+        origin = "\(backup.shown) of \(backup.made.rfc3339)"
     }
 
     private var lacksObjects: Bool { name.claim == nil && namespace == nil }
@@ -57,6 +85,7 @@ struct FoundPart {
             let found = try backup.objects(of: name, at: nil)
             guard found.hasPart else { return false }
             adopt(found, origin: "\(backup.shown) of \(backup.made.rfc3339)")
+            sourceOfObjects = backup
         }
         // Volumes are copied after the store. The time of a backup still means all of it.
         let isNamed = request.time?.seconds == backup.made.seconds

@@ -46,8 +46,7 @@ final class PartRecovery {
         ) { $1 }
         objects = try found.objects()
         problems = Set(objects.flatMap(\.unreadable)).sorted().map { "\($0) cannot be decoded" }
-        warnings += shelf.warnings + found.plan.warnings.map(\.text)
-        warnings += found.plan.skews.map(\.text)
+        warnings += shelf.warnings + found.warnings
         warnings += CopyDoubts(found: found, workflow: workflow, swap: swap).warnings(on: shelf)
     }
 
