@@ -19,10 +19,12 @@ extension ClusterHealth {
             guard host?.identity.role != .agent, host?.isWitness != true else {
                 throw CommandError("only a server's keys may read them")
             }
-            let client = try await AdminClient(directory, user: "kubernetes-admin")
-            defer { client.connection.close() }
-            let answer: JSON? = try await withTimeout(milliseconds: 10_000) {
-                try await client.call("GET", "/martlet/v1/why?skipCauses=true&limit=1")
+            let answer: JSON? = try await unlessServerStalls {
+                let client = try await AdminClient(directory, user: "kubernetes-admin")
+                defer { client.connection.close() }
+                return try await withTimeout(milliseconds: 10_000) {
+                    try await client.call("GET", "/martlet/v1/why?skipCauses=true&limit=1")
+                }
             }
             guard let count = answer?["count"]?.intValue else {
                 throw CommandError("the server's release has no findings")

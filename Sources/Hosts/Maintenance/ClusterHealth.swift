@@ -5,7 +5,6 @@ import HTTP
 import Health
 import Host
 package import HostFiles
-import HostPlan
 import Joining
 import Kinds
 import KubernetesClient
@@ -15,7 +14,6 @@ import NIOPosix
 import Objects
 import RemoteStore
 import SettingsSync
-import Stalls
 import Store
 import Supervisor
 import Views
@@ -35,7 +33,7 @@ package struct ClusterHealth: Sendable {
 
     let directory: DataDirectory
     let layout: ClusterLayout
-    private let host: HostSettings?
+    let host: HostSettings?
 
     package init(_ directory: DataDirectory) throws {
         self.directory = directory
@@ -56,7 +54,9 @@ package struct ClusterHealth: Sendable {
             return [Check(name: "cluster", isHealthy: false, detail: detail)]
         }
         var checks: [Check] = [await check("processes") { try processes(running) }]
-        let asking = Task { host == nil ? nil : try await askServers() }
+        let asking = Task {
+            host == nil ? nil : try await unlessServerStalls { try await askServers() }
+        }
         if host?.identity.role == .agent || host?.isWitness == true {
             var pods: Check?
             if host?.isWitness != true {
@@ -89,9 +89,9 @@ package struct ClusterHealth: Sendable {
     }
 
     private func kubernetesChecks() async -> [Check] {
-        var checks = [await check("api") { try await api() }]
+        var checks = [await check("api") { try await unlessServerStalls { try await api() } }]
         do {
-            let faults = try await readFaults()
+            let faults = try await unlessServerStalls { try await readFaults() }
             checks += await self.checks(of: faults)
             checks.append(
                 await check("releases") { try await Self.releases(of: faults.nodes, directory) })
@@ -121,34 +121,8 @@ package struct ClusterHealth: Sendable {
         }
     }
 
-    private func require(none problems: [String]) throws(CommandError) {
+    func require(none problems: [String]) throws(CommandError) {
         if !problems.isEmpty { throw CommandError(Check.detail(problems)) }
-    }
-
-    private func processes(_ running: RunningSupervisor) throws -> String {
-        let isSimulated: Bool = try RuntimeSettings.read(directory).kind == .simulated
-        let wanted: [HostProcess] =
-            host.map(HostProcess.joined) ?? HostProcess.local(layout, isSimulated: isSimulated)
-        let names: [String] = wanted.map(\.name)
-        var supervisor: Int32 = running.pid
-        let missing: [String] = try names.filter { name in
-            let pid: String = try (Files.readTextIfPresent(directory.pidPath(name)) ?? "").filter(
-                \.isNumber)
-            // The lock of a rootless cluster is held by a process outside its namespaces.
-            if let parent: Int32 = Self.parent(of: pid) { supervisor = parent }
-            return pid.isEmpty || !Files.exists("/proc/\(pid)")
-        }
-        let stalls: [String]? = StallSheet.path(in: supervisor).flatMap {
-            StallSheet.read($0, now: .now())
-        }
-        try require(none: missing.map { "\($0) is not running" } + (stalls ?? []))
-        return "\(names.joined(separator: ", ")) under process \(running.pid)"
-    }
-
-    private static func parent(of pid: String) -> Int32? {
-        let lines: [Substring] =
-            Files.kernelText("/proc/\(pid)/status")?.split(separator: "\n") ?? []
-        return lines.first { $0.hasPrefix("PPid:\t") }.flatMap { Int32($0.dropFirst(6)) }
     }
 
     /// Asks each member from here, and adds what the members say of each other.

@@ -244,7 +244,7 @@ public struct LocalStore: Store {
             let state = keyspace.state
             status.revision = state.revision
             status.compactRevision = state.compactRevision
-            let usage = keyspace.fileUsage()
+            let usage = replica.fileUsage(of: keyspace)
             status.fileBytes = usage.bytes
             status.fileBytesInUse = usage.bytesInUse
         }

@@ -35,7 +35,7 @@ extension Replica: MetricSource {
 
     private func write(_ keyspace: Keyspace, to text: inout MetricsText) {
         let state = keyspace.state
-        let usage = keyspace.fileUsage()
+        let usage = fileUsage(of: keyspace)
         // Not the file's size: etcd's alerts hold the total against the quota, which counts what is
         // in use, and would have free pages defragmented, which are used again.
         for name in [

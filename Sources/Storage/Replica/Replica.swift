@@ -127,6 +127,12 @@ public final class Replica: Sendable {
     /// peer replaces the object, so do not keep it.
     public var keyspace: Keyspace? { shared.keyspace.withLock { $0 } }
 
+    /// As `Keyspace.fileUsage`. While the core is stalled, it gives the last known figures, because
+    /// even a read transaction writes to LMDB's lock file, and would hang with the disk.
+    package func fileUsage(of keyspace: Keyspace) -> (bytes: Int64, bytesInUse: Int64) {
+        shared.isCoreStalled ? shared.notedUsage.withLock { $0 } : keyspace.fileUsage()
+    }
+
     /// Proposes a command; answers with what applying it here answered.
     /// A command whose encoding is larger than `bytesMax` is refused.
     public func propose(

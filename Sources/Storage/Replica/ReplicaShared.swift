@@ -22,6 +22,7 @@ final class ReplicaShared: Sendable {
     private let hashes = Atomic(0)
     /// When the size of the keyspace file was looked at, by the thread that runs the core.
     private let fileNoted = Atomic<UInt64>(0)
+    let notedUsage: Locked<(bytes: Int64, bytesInUse: Int64)> = Locked((0, 0))
 
     /// See `ReplicaEnvironment`.
     var archivedIndex: UInt64 {
@@ -119,7 +120,9 @@ final class ReplicaShared: Sendable {
         guard now.milliseconds(since: last) >= 1000 else { return }
         fileNoted.store(now.nanoseconds, ordering: .relaxed)
         guard let keyspace = keyspace.withLock({ $0 }) else { return }
-        isSmall.store(keyspace.fileUsage().bytes <= inPlaceBytesMax, ordering: .relaxed)
+        let usage: (bytes: Int64, bytesInUse: Int64) = keyspace.fileUsage()
+        notedUsage.withLock { $0 = usage }
+        isSmall.store(usage.bytes <= inPlaceBytesMax, ordering: .relaxed)
     }
 
     var isStopping: Bool { stopping.withLock { $0 } }

@@ -125,7 +125,7 @@ final class RepositoryDuty {
     private func work(at destination: RepositoryDestination) async -> String? {
         var failure: String?
         do {
-            try await onThread {
+            try await BackupWatchdog.run {
                 Files.remove(destination.scratch)
                 try Files.makeDirectories(destination.scratch)
                 try destination.writer.prepare(lastWriter: destination.record.newest?.server)

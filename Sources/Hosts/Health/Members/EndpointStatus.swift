@@ -50,7 +50,12 @@ package struct EndpointStatus: Sendable {
                 (report, peers) = (survey.own, survey.answers)
             case .failure(let status) where status.code == .unimplemented: break
             case .failure(let status):
-                report?.problem = "no report: \(await channel.reason(for: status))"
+                // A stalled core makes no report, but its member still knows why.
+                let problem: Bytes? = try? await channel.call(AdminService.problemPath, seconds: 2)
+                    .get()
+                let said = String(decoding: problem ?? [], as: UTF8.self)
+                let reason: String = await channel.reason(for: status)
+                report?.problem = said.hasPrefix("stalled") ? said : "no report: \(reason)"
             }
         } catch let status as GRPCStatus {
             let reason: String = await channel.reason(for: status)
