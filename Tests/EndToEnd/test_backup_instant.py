@@ -146,18 +146,14 @@ class InstantTests(TwoHosts, unittest.TestCase):
         self.assertRegex(out, f"s1: changed during the copy: no copy as of one instant|{SKEW}")
         self.ledger.await_writes()
 
-    def test_7_backup_now_shows_progress_and_stops_waiting(self):
+    def test_7_backup_now_shows_progress(self):
         self.annotate("member-1", "s1", "timeout", "5m")
         self.annotate("member-1", "s1", "before", "until [ -e /data/go ]; do sleep 0.1; done")
         self.martlet("config set backup-volumes true")
         waiting = "waiting for the nodes to copy their volumes"
 
-        def late():
-            done = self.martlet("backup now --timeout 7s", check=False)
-            return done.err.count(waiting) == 2 and done
-        done = wait_for("a backup that hangs", late)
-        self.assertEqual(done.code, 1)
-        self.assertIn(f"the backup is not finished after 7 s ({waiting}", done.err)
+        wait_for("the progress of a backup that hangs", lambda: waiting in self.s1.run(
+            "timeout", "8", "martlet", "backup", "now", check=False).err)
         (self.volume(self.s1, "member-1") / "go").touch()
         self.ledger.require_one_instant(self.martlet("backup now").out.split()[1])
 

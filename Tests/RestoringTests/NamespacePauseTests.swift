@@ -113,10 +113,10 @@ struct NamespacePauseTests {
         #expect(!new.isMuchSmaller(than: old))
     }
 
-    @Test func `The wait for a backup ends without progress, or at its limit`() {
-        func end(limit: UInt64? = nil, _ progress: (UInt64) -> BackupProgress?) -> UInt64? {
+    @Test func `The wait for a backup ends without progress`() {
+        func end(_ progress: (UInt64) -> BackupProgress?) -> UInt64? {
             let start = MonotonicTime(nanoseconds: 0)
-            var deadline = BackupProgress.Deadline(limitSeconds: limit, now: start)
+            var deadline = BackupProgress.Deadline(now: start)
             return (0..<4_000).first {
                 deadline.check(progress($0), now: start.advanced(milliseconds: $0 * 1_000)) != nil
             }
@@ -124,7 +124,6 @@ struct NamespacePauseTests {
         #expect(end { BackupProgress(activity: "saving \($0)", beat: $0) } == nil)
         #expect(end { BackupProgress(activity: "saving", beat: $0) } == 1_800)
         #expect(end { BackupProgress(activity: "saving", beat: min(5, $0)) } == 65)
-        #expect(end(limit: 3_000) { BackupProgress(activity: "saving", beat: $0) } == 3_000)
         #expect(end { _ in nil } == nil)
     }
 }

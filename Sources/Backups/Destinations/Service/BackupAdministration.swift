@@ -17,13 +17,11 @@ package struct BackupAdministration: Sendable {
 
     /// Has the running server take a backup for each destination, and waits for the end. Blocks.
     ///
-    /// - Parameters:
-    ///   - limitSeconds: nil waits for as long as the backup makes progress.
-    ///   - show: is told often what the server is doing.
-    package func takeNow(limitSeconds: UInt64?, show: (String) -> Void) throws -> (
+    /// - Parameter show: is told often what the server is doing.
+    package func takeNow(show: (String) -> Void) throws -> (
         written: [String], failures: [String], problems: [String], notes: [String]
     ) {
-        var deadline = BackupProgress.Deadline(limitSeconds: limitSeconds, now: .now())
+        var deadline = BackupProgress.Deadline(now: .now())
         _ = try BackupMaker(directory)
         let advice = "`martlet backup save` needs no server"
         func isRunning() -> Bool { RunningSupervisor(lockPath: directory.lockPath) != nil }
@@ -33,9 +31,7 @@ package struct BackupAdministration: Sendable {
             $0.requested = max($0.requested.saturatingAdd(1), WallTime.now().seconds)
         }.requested
         do {
-            try waitUntil(
-                "no server has taken the request", seconds: min(60, max(3, limitSeconds ?? 60))
-            ) {
+            try waitUntil("no server has taken the request", seconds: 60) {
                 try BackupJournal.read(directory).accepted >= number
             }
         } catch {

@@ -9,16 +9,11 @@ package struct BackupProgress: Codable, Sendable, Equatable {
         private static let silenceSeconds: UInt64 = 60
         private static let stallSeconds: UInt64 = 1_800
 
-        private let start: MonotonicTime
-        private let limitSeconds: UInt64?
         private var last: BackupProgress?
         private var heard: MonotonicTime
         private var moved: MonotonicTime
 
-        /// Without a limit, it waits for as long as the backup makes progress.
-        package init(limitSeconds: UInt64?, now: MonotonicTime) {
-            (self.limitSeconds, start, heard, moved) = (limitSeconds, now, now, now)
-        }
+        package init(now: MonotonicTime) { (heard, moved) = (now, now) }
 
         /// Why to give up, if it is time. A server of release 0.6 reports no progress at all.
         package mutating func check(_ progress: BackupProgress?, now: MonotonicTime) -> String? {
@@ -30,10 +25,6 @@ package struct BackupProgress: Codable, Sendable, Equatable {
             if progress?.activity.contains(BackupProgress.uploading) == true { moved = now }
             last = progress
             let step: String = progress.map { " (\($0.activity))" } ?? ""
-            if let limitSeconds {
-                return seconds(since: start) < limitSeconds
-                    ? nil : "the backup is not finished after \(limitSeconds) s\(step)"
-            }
             if seconds(since: heard) >= Self.silenceSeconds {
                 return
                     "the server has been silent for a minute, so it hangs or has no quorum\(step)"

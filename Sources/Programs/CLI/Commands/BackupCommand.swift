@@ -33,23 +33,14 @@ struct BackupCommand: ParsableCommand {
                 a claim gets no good copy or damage remains. Progress goes to standard error.
                 """)
 
-        @Option(
-            help: ArgumentHelp(
-                "Stop waiting after this long. By default it waits until the backup has made no"
-                    + " progress for 30 minutes.", valueName: "time"))
-        var timeout: String?
         @OptionGroup var place: AnyDirectoryFlags
 
         func run() async throws {
-            let limit: UInt64? = timeout.flatMap(SnapshotOptions.seconds)
-            guard timeout == nil || limit != nil else {
-                throw ValidationError("--timeout is a time such as 30s or 5m")
-            }
             try await reportingErrors {
                 let (written, failures, problems, notes) = try await onThread {
                     var progress = ProgressBar()
                     defer { progress.finish() }
-                    return try BackupAdministration(place.directory).takeNow(limitSeconds: limit) {
+                    return try BackupAdministration(place.directory).takeNow {
                         progress.sayOrLog(ChangeText.printable($0))
                     }
                 }
