@@ -46,9 +46,10 @@ public final class ReplicaReporter: Sendable {
             return "conflict: it has committed writes that the leader lacks"
                 + " (docs/runbooks/corrupt-disk.md)"
         }
+        // A stalled replica also lags, but it is not catching up. Installing a snapshot takes long.
+        if let stall { return transport.progress.text ?? stall }
         if let progress { return progress }
         if shared.isStopping { return "stopping" }
-        if let stall { return stall }
         if status.isWaitingForReplacement {
             return "no data: it waits for `martlet store member replace`, or to be added"
         }
