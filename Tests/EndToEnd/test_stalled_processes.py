@@ -1,12 +1,14 @@
 """Processes that hang are named and replaced, and a damaged containerd begins anew."""
 
+import os
 import pathlib
+import shutil
 import unittest
 
 from cluster import MARTLET, Cluster, is_gone, run, wait_for
 from freezer import frozen
 from images import require_containerd
-from network import require_isolated_root
+from network import HOST, NetworkCluster, require_isolated_root
 from pods import IDLE, PodTools, container, pod
 
 
@@ -79,3 +81,35 @@ class StallTests(PodTools, unittest.TestCase):
             self.event(node, "ContainerRuntimeReset")
             self.until(node, lambda node=node: self.cluster.kubectl("exec", node, "--", "true"))
             self.assertTrue(list(self.data.glob(f"{node}/containerd/data.damaged-1/*/{name}")))
+
+
+class HelperProgramTests(unittest.TestCase):
+    def test_one_loop_that_waits_for_a_stopped_program_is_noticed(self):
+        require_isolated_root()
+        if not shutil.which("restic"):
+            self.skipTest("restic is not installed")
+        cluster = NetworkCluster()
+        self.addCleanup(cluster.close)
+        folder, data = pathlib.Path(cluster.scratch), pathlib.Path(cluster.directory)
+        for name, caller in ("nft", "network"), ("restic", "replica-1"):
+            (folder / name).write_text(
+                f'#!/bin/sh\n[ -e "$0.hang" ] && [ $PPID = "$(cat {data}/{caller}.pid)" ] &&'
+                f' rm "$0.hang" && kill -STOP $$\nexec {shutil.which(name)} "$@"\n')
+            (folder / name).chmod(0o755)
+        (folder / "password").write_text("secret")
+        cluster.flags += [f"--backup-repository={folder}/repository",
+                          f"--backup-password-file={folder}/password"]
+        (folder / "restic.hang").touch()
+        cluster.up(env={"PATH": f"{folder}:{os.environ['PATH']}"})
+        network, server = cluster.pid("network"), cluster.pid("replica-1")
+        (folder / "nft.hang").touch()
+        address = cluster.service("web", {"app": "web"})["clusterIP"]
+        wait_for("the replacement", lambda: is_gone(network), seconds=180)
+        self.assertIn("network is stalled: it makes no progress in ",
+                      (data / "network/network.log").read_text())
+        cluster.pod("a")
+        HOST.wait("a", address)
+        log = data / "replica-1/server.log"
+        wait_for("the step to fail", lambda: "restic exited with 137" in log.read_text())
+        self.assertIn("the backup worker is stalled: restic makes no progress", log.read_text())
+        self.assertEqual(cluster.pid("replica-1"), server)
