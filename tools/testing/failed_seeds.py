@@ -27,7 +27,8 @@ KUBE_COMPARE = {1480067353: "Service",
                 156113588: "CustomResourceDefinition,Machine",
                 1916290469: "Event,Secret,Service",
                 1043264818: "Deployment,HorizontalPodAutoscaler,Secret",
-                127712398: "Service"}
+                127712398: "Service",
+                1901176546: "CustomResourceDefinition"}
 NETWORK_CAMPAIGN = "2138717754"
 DRILL = "1 2 16 18 29"
 LIVED_IN_UNDO = "9 282376"
