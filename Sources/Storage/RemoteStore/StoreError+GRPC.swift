@@ -39,5 +39,6 @@ extension StoreError {
             case .ok, .unknown, .aborted, .internalError: .unavailable
             }
         self.init(code, message)
+        isConnectionRefused = status.isConnectionRefused
     }
 }

@@ -32,6 +32,8 @@ public struct StoreError: Error, Sendable, Hashable, CustomStringConvertible {
     }
 
     public var code: Code
+    /// Whether the request was not sent because nothing listens on the store's port.
+    package var isConnectionRefused: Bool = false
     public var message: String
     public var compactRevision: Int64
 

@@ -15,4 +15,11 @@ public enum ConnectFailure {
         if case ChannelError.connectTimeout = error { return "i/o timeout" }
         return "\(error)"
     }
+
+    /// Whether the other machine has answered that nothing listens on the port.
+    static func isRefusal(_ error: any Error) -> Bool {
+        let cause: any Error =
+            (error as? NIOConnectionError)?.connectionErrors.first?.error ?? error
+        return (cause as? IOError)?.errnoCode == ECONNREFUSED
+    }
 }

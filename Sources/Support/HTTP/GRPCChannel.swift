@@ -232,9 +232,10 @@ public final class GRPCChannel: @unchecked Sendable {
     private func refused(_ endpoint: Endpoint, _ error: any Error) {
         assertOwner(eventLoop.inEventLoop)
         failedInRow += 1
-        failWaiting(
-            GRPCStatus(
-                .unavailable, "no server reached; \(endpoint.name): " + ConnectFailure.text(error)))
+        var status = GRPCStatus(
+            .unavailable, "no server reached; \(endpoint.name): " + ConnectFailure.text(error))
+        status.isConnectionRefused = ConnectFailure.isRefusal(error)
+        failWaiting(status)
         pauseMilliseconds = min(25 << min(failedInRow, 8), Self.pauseMillisecondsMax)
         eventLoop.scheduleTask(in: .milliseconds(pauseMilliseconds)) {
             self.isConnecting = false

@@ -10,6 +10,8 @@ public struct GRPCStatus: Error, Sendable, Hashable, CustomStringConvertible {
     }
 
     public var code: Code
+    /// Whether the call was not sent because nothing listens on the server's port.
+    package var isConnectionRefused: Bool = false
     public var message: String
 
     public init(_ code: Code, _ message: String = "") {

@@ -28,6 +28,8 @@ package struct EndpointStatus: Sendable {
     package var isOutOfService: Bool = false
     /// Whether the member answered, but declined the request.
     package var isRefused: Bool = false
+    /// Whether nothing listens on the port.
+    package var isConnectionRefused: Bool = false
 
     package init(address: String) {
         self.address = address
@@ -62,6 +64,7 @@ package struct EndpointStatus: Sendable {
             (failure, isOutOfService) = (reason, status == .tryElsewhere)
             if isOutOfService { report?.problem = reason }
             isRefused = Self.refusals.contains(status.code)
+            isConnectionRefused = status.isConnectionRefused
         } catch {
             failure = "its answer is invalid: \(error)"
         }

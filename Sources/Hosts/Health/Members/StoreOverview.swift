@@ -123,7 +123,7 @@ package struct StoreOverview {
             return (.unknown, "unknown: it has no client URL that leads to it from here")
         }
         // A firewall or a certificate may keep this client from a member that works.
-        return failure.hasSuffix("connection refused")
+        return endpoint?.isConnectionRefused == true
             ? (.failed, "unreachable: \(failure)") : (.unknown, "unknown: \(failure)")
     }
 }

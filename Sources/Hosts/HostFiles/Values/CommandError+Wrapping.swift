@@ -7,8 +7,8 @@ extension CommandError {
         switch error {
         case let error as CommandError: self = error
         case let error as StoreError:
-            let isDown: Bool = error.message.hasSuffix("connection refused")
-            self.init(error.message + (isDown ? "; is the cluster running?" : ""))
+            self.init(
+                error.message + (error.isConnectionRefused ? "; is the cluster running?" : ""))
         case let failure as ReplicaFailure:
             self.init(failure.description, exitCode: failure.exitCode)
         default: self.init("\(error)")
