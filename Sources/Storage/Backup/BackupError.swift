@@ -4,6 +4,8 @@ public import WriteAheadLog
 /// Why a restore, a recovery or an archive cannot go on: one line that names the file.
 public struct BackupError: Error, Sendable, CustomStringConvertible {
     public var message: String
+    /// Whether a file system had no room.
+    package var isNoSpace: Bool = false
 
     public init(_ message: String) {
         self.message = message
@@ -11,10 +13,12 @@ public struct BackupError: Error, Sendable, CustomStringConvertible {
 
     public init(_ error: KeyspaceError) {
         message = error.message
+        isNoSpace = error.code == .noSpace
     }
 
     public init(_ error: LogError) {
         message = error.description
+        isNoSpace = error.kind == .full
     }
 
     public var description: String { message }

@@ -11,6 +11,8 @@ public struct ReplicaFailure: Error, Sendable, CustomStringConvertible {
     public var isRemoval = false
     /// This replica has lost what it acknowledged, and only its leader could tell.
     public var isForgetful = false
+    /// A file system had no room.
+    package var isNoSpace: Bool = false
     /// The keyspace file is damaged here: it is rebuilt at the next start.
     public var damage: String?
 
@@ -40,7 +42,9 @@ public struct ReplicaFailure: Error, Sendable, CustomStringConvertible {
 
     /// Nothing acknowledged is lost: the next start finds all of it in the log.
     public static func noSpace(_ place: String) -> ReplicaFailure {
-        ReplicaFailure(nil, "no space left on \(place): free some and start again")
+        var failure = ReplicaFailure(nil, "no space left on \(place): free some and start again")
+        failure.isNoSpace = true
+        return failure
     }
 
     /// What the process ends with; 1 if it may be started again.

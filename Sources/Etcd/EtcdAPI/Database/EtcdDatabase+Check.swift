@@ -5,6 +5,8 @@ import Glibc
 /// Why a database file cannot be taken, with its name and the place.
 public struct EtcdDatabaseError: Error, Sendable, CustomStringConvertible {
     public var description: String
+    /// Whether the keyspace that the file was read into had no room.
+    package var isNoSpace: Bool = false
 
     init(_ path: String, _ reason: String) {
         description = "\(path): \(reason)"

@@ -136,7 +136,9 @@ extension EtcdDatabase {
         _ path: String, _ place: String, _ body: () throws(Failure) -> Value
     ) throws(EtcdDatabaseError) -> Value {
         do throws(Failure) { return try body() } catch {
-            throw EtcdDatabaseError(path, "\(place): \(error)")
+            var failure = EtcdDatabaseError(path, "\(place): \(error)")
+            failure.isNoSpace = (error as? KeyspaceError)?.code == .noSpace
+            throw failure
         }
     }
 }

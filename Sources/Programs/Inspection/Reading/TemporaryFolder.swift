@@ -1,6 +1,10 @@
+import Backup
+import Basics
 import Disks
+import EtcdAPI
 import Glibc
 import Host
+import Keyspace
 
 /// A folder for what has to be unpacked.
 enum TemporaryFolder {
@@ -29,9 +33,20 @@ enum TemporaryFolder {
         let folder = try make(in: usable ?? base)
         defer { Files.remove(folder) }
         do { return try body(folder) } catch {
-            // The errors of an import keep only the text of their cause.
-            guard "\(error)".contains(errnoText(ENOSPC)) else { throw error }
+            guard lacksRoom(error, in: folder) else { throw error }
             throw Unusable(folder: Files.folder(of: folder), code: ENOSPC)
+        }
+    }
+
+    private static func lacksRoom(_ error: any Error, in folder: String) -> Bool {
+        switch error {
+        case let error as KeyspaceError: error.code == .noSpace
+        case let error as FileError: error.code.meansNoRoom
+        case let error as BackupError: error.isNoSpace
+        case let error as EtcdDatabaseError: error.isNoSpace
+        case is DumpError: false
+        // Other writers, such as `cp`, give no cause, but what they have written is still there.
+        default: (try? DiskSpace(at: folder))?.freeBytes ?? .max < 64 << 10
         }
     }
 

@@ -55,7 +55,7 @@ struct StartTrial {
             settings.keyspace.inMapBytesMax = -1
             var outcome: StartOutcome = ReplicaOpening.trial(settings)
             if let failure = outcome.failure, failure.fatalExit == nil {
-                guard failure.description.contains("no space left") else {
+                guard failure.isNoSpace else {
                     throw DumpError(failure.description.replacing(copy.path, with: path))
                 }
                 throw DumpError(
