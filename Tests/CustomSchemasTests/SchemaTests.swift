@@ -97,6 +97,16 @@ private func definitionErrors(_ schema: String) throws -> String {
         #expect(try definitionErrors(schema) == "")
     }
 
+    @Test(arguments: ["{}", "{type: string}", "{type: object}"])
+    func listKeysAreCheckedOnlyInObjects(items: String) throws {
+        let found: String = try definitionErrors(
+            "type: array, x-list-type: map, x-list-map-keys: [k, k], items: \(items)")
+        let isObject: Bool = items.contains("object")
+        #expect(found.contains("items.type") != isObject)
+        #expect(found.contains("names of item properties") == isObject)
+        #expect(found.contains("duplicate entries") == isObject)
+    }
+
     @Test func transitionRulesFollowListKeys() throws {
         let schema = """
             type: array, x-list-type: map, x-list-map-keys: [k], items: {type: object, properties:

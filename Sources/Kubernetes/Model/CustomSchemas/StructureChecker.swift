@@ -154,8 +154,9 @@ private enum StructureChecker {
             return
         }
         if names.isEmpty { keys.required("must not be empty if x-kubernetes-list-type is map") }
-        if Set(names).count < names.count { keys.invalid("must not contain duplicate entries") }
         require(items["type"], "object", "if the array's x-kubernetes-list-type is map")
+        guard item.type == .object else { return }
+        if Set(names).count < names.count { keys.invalid("must not contain duplicate entries") }
         for name in names {
             let property: Field = items["properties"][key: name]
             guard let key: SchemaNode = item.properties[name] else {
