@@ -56,6 +56,20 @@ import Views
         }
     }
 
+    @Test(arguments: [on, nil])
+    func aBindingsLabelsFollowTheSetting(settings: String?) async throws {
+        try await Fixture.run { fixture in
+            try await prepare(fixture, settings: settings)
+            _ = try await pod(fixture, "p")
+            let result = try await fixture.update(.pod, "p", .binding) {
+                $0.set("n", at: "spec", "nodeName")
+                $0.set("b", at: "metadata", "labels", "app")
+            }
+            let labels = CoreV1.Pod(try StoredValue(result.value).decode()).metadata.labels
+            #expect(labels["app"] == (settings == nil ? "a" : "b"))
+        }
+    }
+
     @Test func aPodKeepsItsLabelsOnANodeThatIsMissingOrHasNoZone() async throws {
         try await Fixture.run { fixture in
             try await prepare(fixture, settings: Self.on)

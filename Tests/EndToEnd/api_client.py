@@ -54,10 +54,10 @@ class Client:
         wait_for(f"{status} for {path}", lambda: self.get(path) == status)
 
 
-def signing_request(key, subject):
+def signing_request(key, subject, *flags):
     """Writes a new key and returns its request, as PEM."""
     return run(["openssl", "req", "-new", "-newkey", "ec", "-pkeyopt", "ec_paramgen_curve:P-256",
-                "-nodes", "-keyout", key, "-subj", subject]).out
+                "-nodes", "-keyout", key, "-subj", subject, *flags]).out
 
 
 def kubeconfig_of(cluster, user):

@@ -31,11 +31,13 @@ def openssl(*arguments, data=None):
 class Key:
     """Signs with openssl, as RS256, PS384 or ES256."""
 
-    def __init__(self, maker, algorithm):
+    def __init__(self, maker, algorithm, path=None):
+        """With `path`, the key is the one in that file."""
         self.algorithm, self.id = algorithm, secrets.token_hex(4)
-        self.path = maker.path(self.id)
+        self.path = path or maker.path(self.id)
         kind = ["EC", "-pkeyopt", "ec_paramgen_curve:P-256"] if algorithm == "ES256" else ["RSA"]
-        run(["openssl", "genpkey", "-out", self.path, "-algorithm", *kind])
+        if not path:
+            run(["openssl", "genpkey", "-out", self.path, "-algorithm", *kind])
         if algorithm == "ES256":
             point = openssl("pkey", "-in", self.path, "-pubout", "-outform", "DER")[-64:]
             self.public = {

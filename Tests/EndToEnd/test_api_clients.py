@@ -2,16 +2,19 @@
 
 import base64
 import datetime
+import hashlib
 import http.client
 import itertools
 import json
 import os
 import pathlib
 import random
+import ssl
 import unittest
 
-from api_client import Client
+from api_client import Client, signing_request
 from cluster import MARTLET, ROOT, Cluster, run, wait_for
+from identity_provider import Key
 
 FABRIC8 = os.environ.get("MARTLET_TEST_FABRIC8")
 DEFAULT = "/api/v1/namespaces/default"
@@ -21,7 +24,7 @@ YEAR = 365 * 86_400
 POLICY = """
 apiVersion: audit.k8s.io/v1
 kind: Policy
-rules: [{level: Metadata, resources: [{resources: [configmaps]}]}]
+rules: [{level: Metadata, resources: [{resources: [configmaps, serviceaccounts/token]}]}]
 """
 
 
@@ -193,6 +196,8 @@ class APIClients(unittest.TestCase):
             told = datetime.datetime.fromisoformat(answer["status"]["expirationTimestamp"])
             self.assertEqual(told.timestamp() - claims["iat"], seconds)
             self.assertEqual(answer["spec"]["expirationSeconds"], seconds)
+            self.assertEqual(claims["kubernetes.io"].get("warnafter", claims["exp"]),
+                             told.timestamp())
             return claims["exp"] - claims["iat"]
 
         self.assertEqual([life(), life(3600), life(audiences=["vault"]), life(boundObjectRef=None)],
@@ -208,3 +213,66 @@ class APIClients(unittest.TestCase):
         self.assertEqual(holder.get("/api"), 200)
         self.api.ask("DELETE", DEFAULT + "/pods/app")
         holder.until("/api", 401)
+
+    def test_the_audit_log_has_a_tokens_id_and_its_late_use(self):
+        self.api.create(DEFAULT + "/serviceaccounts", {"metadata": {"name": "late"}})
+
+        def noted(audit_id, key):
+            event = wait_for("the event", lambda: self.logged(audit_id)["ResponseComplete"])
+            return event["annotations"].get(key, "")
+        answer = self.api.ask("POST", DEFAULT + "/serviceaccounts/late/token", {"spec": {}},
+                              {"Audit-ID": "issued"})[1]
+        header, body, _ = answer["status"]["token"].split(".")
+        claims = json.loads(base64.urlsafe_b64decode(body + "=="))
+        self.assertEqual(noted("issued", "authentication.kubernetes.io/issued-credential-id"),
+                         "JTI=" + claims["jti"])
+        key = Key(None, "ES256", self.cluster.directory + "/pki/service-account.key")
+        late = r"^subject: system:serviceaccount:default:late, .* threshold: 1\d{3}$"
+        for offset, pattern in (1000, "^$"), (-1000, late):
+            claims["kubernetes.io"]["warnafter"] = claims["iat"] + offset
+            holder = Client(self.cluster, token=key.sign(claims, header))
+            # The first request verifies the token, and later ones take a shorter way.
+            for name in (f"use{offset}-{number}" for number in range(3)):
+                self.assertEqual(holder.get(MAPS, {"Audit-ID": name}), 403)
+                self.assertRegex(noted(name, "authentication.k8s.io/stale-token"), pattern)
+
+    def test_each_certificate_of_a_user_has_its_own_uid_and_id(self):
+        authority = self.cluster.directory + "/pki/api-ca"
+        pair = self.cluster.scratch + "/ann.crt", self.cluster.scratch + "/ann.key"
+        # Without a name for the attribute, openssl leaves it out.
+        names = pathlib.Path(self.cluster.scratch, "names.cnf")
+        names.write_text("oid_section=own\n[own]\nkubeUID=1.3.6.1.4.1.57683.2\n"
+                         "[req]\ndistinguished_name=own\n")
+        for uids, expected in (["1"], "1"), (["2"], "2"), ([], None), (["1", "2"], None):
+            subject = "/CN=ann" + "".join(f"/kubeUID={uid}" for uid in uids)
+            run(["openssl", "x509", "-req", "-CA", authority + ".crt", "-CAkey", authority + ".key",
+                 "-out", pair[0]], input=signing_request(pair[1], subject, "-config", str(names)))
+            digest = hashlib.sha256(ssl.PEM_cert_to_DER_cert(pathlib.Path(pair[0]).read_text()))
+            client = Client(self.cluster, pair=pair)
+            for _ in range(3):
+                user = client.create("/apis/authentication.k8s.io/v1/selfsubjectreviews",
+                                     {})["status"]["userInfo"]
+                self.assertEqual((user.get("uid"), user["extra"]), (expected, {
+                    "authentication.kubernetes.io/credential-id":
+                        ["X509SHA256=" + digest.hexdigest()]}))
+
+    def test_a_bindings_labels_reach_policies_and_its_pod(self):
+        group = "/apis/admissionregistration.k8s.io/v1/validatingadmission"
+        rule = {"apiGroups": [""], "apiVersions": ["v1"], "operations": ["CREATE"],
+                "resources": ["pods/binding"]}
+        self.api.create(group + "policies", {"metadata": {"name": "racks"}, "spec": {
+            "matchConstraints": {"resourceRules": [rule]},
+            "validations": [{"expression": "object.metadata.labels.rack != 'closed'"}]}})
+        self.api.create(group + "policybindings", {"metadata": {"name": "racks"}, "spec": {
+            "policyName": "racks", "validationActions": ["Deny"]}})
+        self.api.create(DEFAULT + "/pods", {
+            "metadata": {"name": "bound", "labels": {"app": "a", "rack": "none"}},
+            "spec": {"containers": [{"name": "main", "image": "app"}]}})
+
+        def bind(rack, query=""):
+            return self.api.ask("POST", DEFAULT + "/pods/bound/binding" + query, {
+                "metadata": {"labels": {"rack": rack}}, "target": {"name": "node"}})
+        wait_for("the policy", lambda: "racks" in bind("closed", "?dryRun=All")[1]["message"])
+        self.assertEqual([bind("Not valid!")[0], bind("open")[0]], [422, 201])
+        self.assertEqual(self.api.ask("GET", DEFAULT + "/pods/bound")[1]["metadata"]["labels"],
+                         {"app": "a", "rack": "open"})

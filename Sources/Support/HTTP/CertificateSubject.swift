@@ -1,8 +1,13 @@
+import Basics
+
 /// Reads the subject out of a certificate's DER bytes.
 ///
-/// The certificate has been verified already; this finds only the two attributes that name a
+/// The certificate has been verified already; this finds only the attributes that name a
 /// peer. Anything unexpected reads as nil, that is as a peer without identity.
 struct CertificateSubject {
+    /// 1.3.6.1.4.1.57683.2
+    private static let uidAttribute: [UInt8] = [0x2b, 6, 1, 4, 1, 0x83, 0xc2, 0x53, 2]
+
     private var bytes: ArraySlice<UInt8>
 
     static func identity(der: [UInt8]) -> PeerIdentity? {
@@ -12,13 +17,16 @@ struct CertificateSubject {
         // Serial number, signature algorithm, issuer, validity; then the subject.
         for _ in 0..<4 { body.skip() }
         guard let subject = body.enter(0x30) else { return nil }
-        return identity(subject)
+        var peer: PeerIdentity? = identity(subject)
+        peer?.extra["authentication.kubernetes.io/credential-id"] = ["X509SHA256=" + der.sha256.hex]
+        return peer
     }
 
     private static func identity(_ subject: CertificateSubject) -> PeerIdentity? {
         var subject = subject
         var commonName: String?
         var organizations: [String] = []
+        var uids: [String] = []
         while var set = subject.enter(0x31) {
             while var attribute = set.enter(0x30) {
                 guard let name = attribute.enter(0x06), let text = attribute.text() else {
@@ -27,9 +35,13 @@ struct CertificateSubject {
                 // 2.5.4.3 and 2.5.4.10
                 if name.bytes.elementsEqual([0x55, 0x04, 0x03]) { commonName = text }
                 if name.bytes.elementsEqual([0x55, 0x04, 0x0a]) { organizations.append(text) }
+                if name.bytes.elementsEqual(uidAttribute) { uids.append(text) }
             }
         }
-        return commonName.map { PeerIdentity(commonName: $0, organizations: organizations) }
+        guard let commonName else { return nil }
+        var peer = PeerIdentity(commonName: commonName, organizations: organizations)
+        if uids.count == 1 { peer.uid = uids[0] }
+        return peer
     }
 
     private var tag: UInt8? { bytes.first }

@@ -21,6 +21,8 @@ public struct TokenClaims: Sendable {
     public var audiences: [String] = [issuer]
     /// In seconds since 1970; nil for a token that does not expire.
     public var expiry: Int64?
+    /// When an extended token would have expired, in seconds since 1970.
+    var warnAfter: Int64?
     let issuedAt: Int64
     let namespace: String
     private let id: String
@@ -63,6 +65,7 @@ public struct TokenClaims: Sendable {
             return nil
         }
         namespace = home
+        warnAfter = own["warnafter"]?.intValue
         for kind in [ResourceKind.serviceAccount] + Self.bindableKinds {
             guard let name = own.path(kind.singular, "name")?.stringValue else { continue }
             guard let uid = own.path(kind.singular, "uid")?.stringValue else { return nil }
@@ -79,6 +82,8 @@ public struct TokenClaims: Sendable {
     /// The objects without which the token is invalid.
     var dependencies: ArraySlice<Reference> { references.prefix(2) }
 
+    var credentialID: String { "JTI=" + id }
+
     var user: UserInfo {
         var user = UserInfo.serviceAccount(namespace: namespace, name: references[0].name)
         if let grant {
@@ -87,7 +92,7 @@ public struct TokenClaims: Sendable {
         }
         user.uid = references[0].uid
         let prefix = "authentication.kubernetes.io/"
-        user.extra[prefix + "credential-id"] = ["JTI=" + id]
+        user.extra[prefix + "credential-id"] = [credentialID]
         for reference in references where reference.kind == .pod || reference.kind == .node {
             user.extra["\(prefix)\(reference.kind.singular)-name"] = [reference.name]
             user.extra["\(prefix)\(reference.kind.singular)-uid"] = [reference.uid]
@@ -102,6 +107,7 @@ public struct TokenClaims: Sendable {
                 "name": .string(reference.name), "uid": .string(reference.uid),
             ]
         }
+        own["warnafter"] = warnAfter.map(JSON.integer)
         var json: JSON = ["iss": .string(Self.issuer), "sub": .string(user.name)]
         json["aud"] = .array(audiences.map(JSON.string))
         json["exp"] = expiry.map(JSON.integer)

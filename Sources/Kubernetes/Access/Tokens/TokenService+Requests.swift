@@ -9,6 +9,7 @@ import Views
 
 extension TokenService {
     private static let lifetimes: ClosedRange<Int64> = 600...(1 << 32)
+    private static let extendedSeconds: Int64 = 365 * 86_400
     private static let requestKind: ResourceKind = ResourceKind(
         group: "authentication.k8s.io", version: "v1", kind: "TokenRequest",
         plural: "tokenrequests",
@@ -16,8 +17,12 @@ extension TokenService {
     ) { _ in }
 
     /// Answers a TokenRequest for a ServiceAccount.
+    ///
+    /// An extended token lasts a year. The answer still has the life that was asked for, because
+    /// the node renews the token by that.
     public func request(
-        _ body: JSON, namespace: String, name: String, by user: UserInfo, now: WallTime
+        _ body: JSON, namespace: String, name: String, by user: UserInfo, now: WallTime,
+        isExtended: Bool = false
     ) async throws(APIError) -> JSON {
         var request = AuthenticationV1.TokenRequest(body)
         let seconds: Int64 = request.spec.expirationSeconds ?? 3600
@@ -44,7 +49,8 @@ extension TokenService {
         var random = SystemRandomNumberGenerator()
         var claims = TokenClaims(account: account, id: Names.uid(using: &random), now: now)
         claims.audiences = request.spec.audiences
-        claims.expiry = now.seconds + seconds
+        claims.expiry = now.seconds + (isExtended ? Self.extendedSeconds : seconds)
+        if isExtended { claims.warnAfter = now.seconds + seconds }
         if let reference = request.spec.boundObjectRef.ifPresent {
             try await bind(&claims, to: reference, account, session)
         }
@@ -57,6 +63,8 @@ extension TokenService {
         guard request.status.token.utf8.count <= Self.tokenBytesMax else {
             throw .badRequest("the audiences make the token exceed \(Self.tokenBytesMax) bytes")
         }
+        AuditAnnotations.add(
+            "authentication.kubernetes.io/issued-credential-id", claims.credentialID)
         return request.json
     }
 

@@ -91,6 +91,15 @@ public final class TokenService: Sendable {
     /// Whether this cluster has signed the token, which need not be valid any more.
     package func isOwn(_ token: String) -> Bool { verify(token) != nil }
 
+    /// For the audit log, if the token is valid only because it was extended. Queries for programs
+    /// that never read their token again take this text apart, so it has Kubernetes' form.
+    package func lateUse(of token: String, now: WallTime) -> String? {
+        guard let entry: Verified = verify(token), let due: Int64 = entry.claims.warnAfter,
+            now.seconds > due
+        else { return nil }
+        return "subject: \(entry.user.name), seconds after warning threshold: \(now.seconds - due)"
+    }
+
     /// A token that was valid, and what has to stay as it was for it to remain so.
     public struct Standing: Sendable {
         public let user: UserInfo

@@ -62,9 +62,12 @@ public struct ReviewedRequest: Sendable {
         case .binding:
             operation = .create
             let target: JSON = ["kind": "Node", "name": .string(CoreV1.Pod(new).spec.nodeName)]
-            let metadata: JSON = [
+            var metadata: JSON = [
                 "name": .string(name), "namespace": .string(namespace), "uid": .string(new.uid),
             ]
+            for (key, value) in new.labels where write.old?.label(key) != value {
+                metadata.set(.string(value), at: "labels", key)
+            }
             object = [
                 "kind": "Binding", "apiVersion": "v1", "metadata": metadata, "target": target,
             ]
@@ -86,7 +89,7 @@ public struct ReviewedRequest: Sendable {
             let binding = Object(kind: .binding, json: object)
             pod.spec.nodeName = CoreV1.Binding(object).target.name
             pod.metadata.annotations.merge(binding.annotations) { $1 }
-            pod.metadata.labels.merge(binding.labels) { $1 }
+            pod.metadata.labels = (write.old?.labels ?? [:]).merging(binding.labels) { $1 }
             write.object = pod.json
         default: write.object = Object(kind: kind, json: object).json
         }

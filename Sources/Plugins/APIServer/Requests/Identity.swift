@@ -26,6 +26,7 @@ public struct Identity: Sendable, Hashable {
         }
         user = peer.commonName
         groups = peer.organizations + ["system:authenticated"]
+        (uid, extra) = (peer.uid, peer.extra)
     }
 
     var info: UserInfo {

@@ -28,13 +28,13 @@ extension ResourceService {
             try context.writeOptions()
         ) { old throws(APIError) in
             try Self.checkVersionAndUID(of: body, against: old)
-            return try Self.bound(old, to: target.name, annotations: binding.annotations)
+            return try Self.bound(old, to: target.name, by: binding)
         }
         return APIResponse.created.warning(warnings)
     }
 
     private static func bound(
-        _ old: Object, to node: String, annotations: [String: String]
+        _ old: Object, to node: String, by binding: Object
     ) throws(APIError) -> JSON {
         func conflict(_ reason: String) -> APIError {
             .conflict(.pod, old.name, "pod \(old.name) \(reason)")
@@ -47,7 +47,9 @@ extension ResourceService {
         guard pod.spec.schedulingGates.isEmpty else { throw conflict("still has scheduling gates") }
         pod.spec.nodeName = node
         pod.status.nominatedNodeName = ""
-        pod.metadata.annotations.merge(annotations) { _, new in new }
+        pod.metadata.annotations.merge(binding.annotations) { _, new in new }
+        // Admission checks these, or takes them off again: see `PodTopologyLabels`.
+        pod.metadata.labels.merge(binding.labels) { _, new in new }
         pod.raiseCondition("PodScheduled", now: .now())
         return pod.json
     }

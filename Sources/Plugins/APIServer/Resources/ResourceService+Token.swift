@@ -9,23 +9,15 @@ import Views
 extension ResourceService {
     /// Admission asks for this odd life, which tells its token from one that a user has declared.
     private static let defaultPodTokenSeconds: Int64 = 3607
-    private static let extendedTokenSeconds: Int64 = 365 * 86_400
 
     func issueToken(_ context: RequestContext) async throws(APIError) -> APIResponse {
         let (body, warnings) = try await admittedBody(
             context, .token, apiVersion: "authentication.k8s.io/v1", kind: "TokenRequest")
         var request = AuthenticationV1.TokenRequest(body)
         let isExtended: Bool = try await extends(request.spec)
-        if isExtended { request.spec.expirationSeconds = Self.extendedTokenSeconds }
-        let now: WallTime = .now()
         request.json = try await access.tokens.request(
             request.json, namespace: context.namespace, name: context.info.name,
-            by: context.identity.info, now: now)
-        if isExtended {
-            // The node renews the token by the life that it has asked for.
-            request.spec.expirationSeconds = Self.defaultPodTokenSeconds
-            request.status.expirationTimestamp = now.adding(seconds: Self.defaultPodTokenSeconds)
-        }
+            by: context.identity.info, now: .now(), isExtended: isExtended)
         if try context.isDryRun() { request.json.set("", at: "status", "token") }
         return APIResponse(status: 201, json: request.json).warning(warnings)
     }

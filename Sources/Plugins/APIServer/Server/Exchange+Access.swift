@@ -57,6 +57,7 @@ extension Exchange {
 
     func auditArrival() -> Step {
         audit?.begin(user, action)
+        audit?.noteLateToken(server.access.tokens)
         return writeAudit()
     }
 

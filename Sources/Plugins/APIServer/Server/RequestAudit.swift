@@ -7,6 +7,7 @@ import Identity
 import Kinds
 import Objects
 import Pipeline
+import Tokens
 
 /// Fills the audit record of one request, and those of the objects that a history call touches.
 final class RequestAudit {
@@ -43,6 +44,14 @@ final class RequestAudit {
         self.user = user
         record = makeRecord(action, version: info.version, id: head.headers.auditID)
         record?.add(.received, to: &events)
+    }
+
+    func noteLateToken(_ tokens: TokenService) {
+        guard let record, head.peer?.commonName.isEmpty != false,
+            let token: String = head.headers.bearerToken,
+            let note: String = tokens.lateUse(of: token, now: .now())
+        else { return }
+        record.annotate("authentication.k8s.io/stale-token", note)
     }
 
     func setDecision(isAllowed: Bool, reason: String) {

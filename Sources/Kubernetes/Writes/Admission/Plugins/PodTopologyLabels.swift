@@ -9,8 +9,9 @@ import Views
 
 /// Copies a node's zone and region labels to a pod that is bound to it, or is created on it.
 ///
-/// New labels can change what selects a pod, so this needs the setting `pod-topology-labels`.
-/// Every process that binds pods has its own pipeline, and reads that setting from the store.
+/// New labels can change what selects a pod, so this needs the setting `pod-topology-labels`. So do
+/// the labels that a Binding brings. Every process that binds pods has its own pipeline, and reads
+/// that setting from the store.
 struct PodTopologyLabels: MutatingAdmission {
     /// The setting, once a session has read it.
     private final class Switch {
@@ -33,6 +34,7 @@ struct PodTopologyLabels: MutatingAdmission {
     func mutate(
         _ request: inout AdmissionRequest, _ session: AdmissionSession
     ) async throws(APIError) {
+        try await admitBindingLabels(&request, session)
         guard let node = try await session.object(.node, name: request.podSpec.nodeName) else {
             return
         }
@@ -42,6 +44,24 @@ struct PodTopologyLabels: MutatingAdmission {
         var pod = CoreV1.Pod(request.object)
         pod.metadata.labels.merge(copied) { _, new in new }
         request.object = pod.json
+    }
+
+    private func admitBindingLabels(
+        _ request: inout AdmissionRequest, _ session: AdmissionSession
+    ) async throws(APIError) {
+        var pod = CoreV1.Pod(request.object)
+        guard let old: Object = request.old, old.labels != pod.metadata.labels else { return }
+        guard try await isOn(session) else {
+            pod.metadata.labels = old.labels
+            request.object = pod.json
+            return
+        }
+        // No validation of the pod follows a binding.
+        let errors: [FieldError] = ValidatedField.errors(in: request.object) { root in
+            // Untyped: validation goes by the paths that its errors name.
+            root["metadata"]["labels"].checkLabels()
+        }
+        guard errors.isEmpty else { throw .invalid(.binding, old.name, errors) }
     }
 
     /// Settings that are damaged, or closed to this writer, must not keep pods from their nodes.

@@ -90,6 +90,8 @@ final class PortAccess: Sendable {
             var user = AuthenticationV1.UserInfo()
             user.username = peer.commonName
             user.groups = peer.organizations + ["system:authenticated"]
+            user.uid = peer.uid
+            for (key, values) in peer.extra { user.extra[key] = .array(values.map(JSON.string)) }
             return user
         }
         let words: [Substring] = (head.headers["authorization"] ?? "").split(separator: " ")
