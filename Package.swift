@@ -352,8 +352,8 @@ let modules: [Target] = [
     // What flags ask for, as a data directory remembers it; imports no plugin.
     module(
         "Hosts/HostFiles",
-        "Audit ClusterSettings PKI ReplicaCore SignIn Supervisor Tokens Crypto "
-            + "Logging NIOCore SwiftASN1 X509"),
+        "Audit ClusterSettings PKI ReplicaCore SignIn Supervisor Tokens Logging NIOCore NIOPosix "
+            + "SwiftASN1 X509"),
     // Declares a host's settings, and resolves them from their sources; pure.
     module("Hosts/Configuration", "HostFiles"),
     // Decides the set-up of a host, and the steps from what runs to what is wanted; pure.
@@ -368,9 +368,7 @@ let modules: [Target] = [
     // Makes a host a member: tokens, names and addresses.
     module(
         "Hosts/Joining",
-        "Addresses CRI Credentials HostPlan LocalStore PortRoutes ServiceProxy Logging NIOCore "
-            + "NIOPosix"
-    ),
+        "Addresses CRI Credentials HostPlan LocalStore PortRoutes ServiceProxy Logging NIOPosix"),
     // Verifies, encrypts and decrypts one backup file.
     module("Backups/BackupFiles", "Backup Catalogue HostFiles"),
     // Carries the data of local volumes to or from their nodes.
@@ -390,7 +388,7 @@ let modules: [Target] = [
         "Backups/Restoring",
         "Addresses Destinations EtcdAPI History Migration Scheduler Logging NIOCore"),
     // Keeps hosts in step with the cluster's settings.
-    module("Hosts/SettingsSync", "Destinations Joining Logging NIOCore NIOPosix"),
+    module("Hosts/SettingsSync", "Destinations Joining Logging"),
     // Shows what the files of a store hold: `martlet dump`.
     module(
         "Programs/Inspection", "BackupFiles Encryption EtcdAPI Migration Rewinding ArgumentParser"),

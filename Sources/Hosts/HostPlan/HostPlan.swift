@@ -29,9 +29,7 @@ package struct HostPlan: Sendable, Equatable {
     }
 
     /// Within a chain, a step runs only if the one before it has succeeded.
-    package private(set) var chains: [[Step]] = []
-
-    init(chains: [[Step]] = []) { self.chains = chains }
+    package internal(set) var chains: [[Step]] = []
 
     /// The steps for when the servers answer. They do not wait for the agents, because a departing
     /// node gets pods for as long as it exists.
@@ -68,9 +66,7 @@ package struct HostPlan: Sendable, Equatable {
             if !labels.isEmpty { after.append(.setLabels(node: node, labels)) }
         }
         after += wanted.ingressClasses.map(Step.makeIngressClass)
-        var plan = HostPlan()
-        plan.chains = (before + [Step.saveFlags] + after).map { [$0] }
-        return plan
+        return HostPlan(chains: (before + [Step.saveFlags] + after).map { [$0] })
     }
 
     /// Performs the steps in order, and returns those that failed.

@@ -1,12 +1,13 @@
 import Configuration
 package import HostFiles
-package import Supervisor
+
+package import enum Supervisor.ChildRole
 
 /// One process that a host runs.
 package struct HostProcess: Equatable {
     /// Names its pid file, and the process in messages.
     package let name: String
-    package let role: ChildProcess.Role
+    package let role: ChildRole
     package let command: String
     /// The words that tell it from the other processes of its command.
     package let identity: [String]

@@ -1,5 +1,6 @@
 package import Configuration
-package import Supervisor
+
+package import struct Supervisor.Obstacle
 
 /// What a local cluster's supervisor runs, and how far it has come: `DATA-DIR/running.json`.
 package struct RunRecord: Codable, Sendable, Equatable {

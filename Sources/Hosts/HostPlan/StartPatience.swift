@@ -1,5 +1,6 @@
 package import Basics
-package import Supervisor
+
+package import struct Supervisor.Obstacle
 
 /// Decides when `martlet start` stops waiting for a cluster that is not ready.
 package struct StartPatience {

@@ -3,17 +3,9 @@ import RemoteStore
 package import Store
 
 /// The shell round `CompactionRound`: compacts a foreign etcd, as kube-apiserver does.
-package struct CompactionService {
-    let store: any Store
-    let intervalSeconds: UInt64
-    let log: Logger
-
-    package init(store: any Store, intervalSeconds: UInt64, log: Logger) {
-        (self.store, self.intervalSeconds, self.log) = (store, intervalSeconds, log)
-    }
-
+package enum CompactionService {
     /// Until the task is cancelled.
-    package func run() async {
+    package static func run(on store: any Store, intervalSeconds: UInt64, log: Logger) async {
         guard intervalSeconds > 0 else { return }
         var round = CompactionRound()
         while true {

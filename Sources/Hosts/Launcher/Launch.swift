@@ -18,7 +18,7 @@ package final class Launch {
 
     init(_ host: any PreparedHost, on machine: Machine, reportingTo reporter: RunReporter?) {
         (self.host, self.reporter) = (host, reporter)
-        executor = PlanExecutor(host.specification, on: machine)
+        executor = PlanExecutor(wanted: host.specification, machine: machine)
     }
 
     /// Writes the files of a local cluster. If that fails, the settings are as they were.

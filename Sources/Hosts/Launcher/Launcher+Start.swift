@@ -163,7 +163,7 @@ extension Launcher {
         let layout: ClusterLayout = try directory.load().layout
         let plans: [HostPlan] = [.whenServing(wanted, layout), .whenReady(wanted, layout)]
         let failures: [HostPlan.Failure] = plans.flatMap {
-            $0.run(PlanExecutor(wanted, on: machine).perform)
+            $0.run(PlanExecutor(wanted: wanted, machine: machine).perform)
         }
         record.conclude(wanted, failures: failures)
         try directory.save(record)

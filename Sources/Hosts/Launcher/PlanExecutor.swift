@@ -11,12 +11,8 @@ import Views
 
 /// Performs the steps of a `HostPlan` on a cluster.
 struct PlanExecutor {
-    private let wanted: HostSpecification
-    private let machine: Machine
-
-    init(_ wanted: HostSpecification, on machine: Machine) {
-        (self.wanted, self.machine) = (wanted, machine)
-    }
+    let wanted: HostSpecification
+    let machine: Machine
 
     /// Blocking.
     func perform(_ step: HostPlan.Step) throws { try machine.perform(step) { try work(step) } }

@@ -32,9 +32,7 @@ extension ClusterHealth {
     }
 
     private func hasStalledServer() throws -> Bool {
-        let servers: [HostProcess] = try wantedProcesses().filter {
-            $0.role != .agent && $0.role != .network
-        }
+        let servers: [HostProcess] = try wantedProcesses().filter(\.role.isServer)
         return try stalls().contains { stall in servers.contains { stall.hasPrefix($0.name) } }
     }
 

@@ -130,8 +130,7 @@ package struct ClusterHealth: Sendable {
 
     /// Asks each member from here, and adds what the members say of each other.
     private func store(_ reports: () async -> ServerReports?) async throws -> String {
-        let own: ExternalStore =
-            layout.externalStore ?? directory.ownStore(at: layout.storeEndpoints)
+        let own: ExternalStore = directory.store(of: layout)
         var targets: [(name: String, url: String)] = own.endpoints.map { ($0, $0) }
         var witnesses: [Member] = []
         if layout.externalStore == nil {
@@ -184,10 +183,7 @@ package struct ClusterHealth: Sendable {
     }
 
     private func status(of store: ExternalStore) async throws -> StoreStatus {
-        let channel = GRPCChannel(
-            endpoints: try store.addresses(),
-            tls: try OwnerCertificate.tls(hostFiles) ?? store.tls(),
-            group: MultiThreadedEventLoopGroup.singleton)
+        let channel: GRPCChannel = try store.channel(as: OwnerCertificate.tls(hostFiles))
         defer { channel.close() }
         do {
             return try await RemoteStore(channel: channel, timeoutMilliseconds: 5_000).status()

@@ -42,7 +42,7 @@ package final class ServerSettings: Sendable {
         }
         host = try hostFiles.joined
         initialBackups = try hostFiles.backups
-        settings = SettingsStore(store, keysIn: hostFiles.directory)
+        settings = SettingsStore(store: store, directory: hostFiles.directory)
     }
 
     package var backups: BackupSettings {

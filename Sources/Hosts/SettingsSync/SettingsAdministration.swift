@@ -8,8 +8,6 @@ import Host
 package import HostFiles
 import Joining
 import Kinds
-import NIOCore
-import NIOPosix
 import Objects
 import RemoteStore
 import Store
@@ -39,13 +37,11 @@ package final class SettingsAdministration: Sendable {
         }
         (self.hostFiles, self.layout, self.host) = (hostFiles, layout, host)
         let place = layout.externalStore ?? ExternalStore(endpoints: layout.storeEndpoints)
-        channel = GRPCChannel(
-            endpoints: try place.addresses(),
-            tls: try OwnerCertificate.tls(hostFiles) ?? place.tls(),
-            group: MultiThreadedEventLoopGroup.singleton)
+        channel = try place.channel(as: OwnerCertificate.tls(hostFiles))
         settings = SettingsStore(
-            RemoteStore(channel: channel, timeoutMilliseconds: 10_000, patienceMilliseconds: 3_000),
-            keysIn: directory)
+            store: RemoteStore(
+                channel: channel, timeoutMilliseconds: 10_000, patienceMilliseconds: 3_000),
+            directory: directory)
     }
 
     deinit { channel.close() }

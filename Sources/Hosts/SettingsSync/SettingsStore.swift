@@ -19,11 +19,8 @@ struct SettingsStore: Sendable {
     private static let bytesMax: Int = 256 << 10
 
     let store: any Store
-    private let directory: DataDirectory
-
-    init(_ store: any Store, keysIn directory: DataDirectory) {
-        (self.store, self.directory) = (store, directory)
-    }
+    /// Has the keys that seal the secret settings.
+    let directory: DataDirectory
 
     /// Throws if the record is damaged or newer. A cluster without one has the defaults.
     func read() async throws -> StoredSettings {

@@ -3,18 +3,21 @@ import Glibc
 import Host
 import Stalls
 
+/// What a supervised process is to its host, which decides how it is restarted and stopped.
+package enum ChildRole: Equatable {
+    case server(replica: Int)
+    case agent
+    /// Stops after the agents, so that terminating pods still have Services and DNS.
+    case network
+
+    package var isServer: Bool { self != .agent && self != .network }
+}
+
 /// One supervised process, and the socket that ties it to its supervisor.
 ///
 /// The child writes one line on the socket when it serves, or why it ends; the socket's end tells
 /// the child that the supervisor is gone.
 package struct ChildProcess {
-    package enum Role: Equatable {
-        case server(replica: Int)
-        case agent
-        /// Stops after the agents, so that terminating pods still have Services and DNS.
-        case network
-    }
-
     enum State: Equatable {
         case stopped
         case waiting(until: MonotonicTime)
@@ -24,7 +27,7 @@ package struct ChildProcess {
     }
 
     let name: String
-    let role: Role
+    let role: ChildRole
     let arguments: [String]
     /// Added to its environment, each as `NAME=VALUE`.
     let variables: [String]
@@ -53,7 +56,7 @@ package struct ChildProcess {
     private var reader: LinkReader = LinkReader()
 
     package init(
-        name: String, role: Role, arguments: [String], variables: [String], logPath: String,
+        name: String, role: ChildRole, arguments: [String], variables: [String], logPath: String,
         pidPath: String
     ) {
         self.name = name
@@ -62,7 +65,7 @@ package struct ChildProcess {
         self.variables = variables
         self.logPath = logPath
         self.pidPath = pidPath
-        watchdog = ChildWatchdog(name, sparesStopped: role != .agent && role != .network)
+        watchdog = ChildWatchdog(name, sparesStopped: role.isServer)
     }
 
     var pid: pid_t? {
@@ -77,8 +80,10 @@ package struct ChildProcess {
     }
 
     /// Whether a cluster that is started waits for it no more.
-    var isSettled: Bool {
-        if case .final = state { true } else { isReady }
+    var isSettled: Bool { isReady || hasStoppedForGood }
+
+    var hasStoppedForGood: Bool {
+        if case .final = state { true } else { false }
     }
 
     /// Forks and executes `program`; the caller has no other threads.
@@ -90,8 +95,7 @@ package struct ChildProcess {
         }
         defer { close(ends[1]) }
         // The folder may have been removed since: its replica comes back as one that lost it.
-        let folder = logPath.prefix(upTo: logPath.lastIndex(of: "/") ?? logPath.startIndex)
-        if !folder.isEmpty { try Files.ensureDirectory(String(folder), mode: 0o700) }
+        try Files.ensureDirectory(Files.folder(of: logPath), mode: 0o700)
         var launch = ChildLaunch([program] + arguments)
         launch.variables = (role == .agent ? AllocatorProfile.idle : .standard).variables
         launch.variables += variables
@@ -142,9 +146,7 @@ package struct ChildProcess {
         link = -1
     }
 
-    var isServer: Bool {
-        if case .server = role { true } else { false }
-    }
+    var isServer: Bool { role.isServer }
 
     /// Ends it in a way that leaves pods and packet rules in place.
     mutating func retire(now: MonotonicTime) {

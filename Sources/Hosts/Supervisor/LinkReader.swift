@@ -11,9 +11,7 @@ package struct LinkReader: Sendable {
     /// Returns the reports that have come, without waiting; nil once the child has closed its end.
     package mutating func read(_ link: Int32) -> [SupervisorLink.Report]? {
         var buffer = Bytes(repeating: 0, count: 16_384)
-        let count: Int = unsafe buffer.withUnsafeMutableBytes { raw in
-            unsafe recv(link, raw.baseAddress, raw.count, Int32(truncatingIfNeeded: MSG_DONTWAIT))
-        }
+        let count: Int = unsafe recv(link, &buffer, buffer.count, Int32(MSG_DONTWAIT))
         guard count > 0 else { return count == 0 ? nil : [] }
         unread += buffer[..<count]
         guard let end = unread.lastIndex(of: UInt8(ascii: "\n")) else { return [] }

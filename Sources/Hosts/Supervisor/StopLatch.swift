@@ -1,4 +1,5 @@
 import Basics
+import Host
 
 /// Raised once; whoever waits goes on.
 public final class StopLatch: Sendable {
@@ -15,9 +16,7 @@ public final class StopLatch: Sendable {
     public func raise() {
         let waiters = state.withLock { state in
             state.isRaised = true
-            let waiters = state.waiters
-            state.waiters = []
-            return waiters
+            return exchange(&state.waiters, with: [])
         }
         for waiter in waiters { waiter.resume() }
     }
@@ -34,6 +33,14 @@ public final class StopLatch: Sendable {
 }
 
 extension StopLatch {
+    /// One that is raised by a signal to stop, or when the supervisor is gone.
+    package static func atSignal(orEndOf link: SupervisorLink?) -> StopLatch {
+        let stop = StopLatch()
+        StopSignals.whenRaised { stop.raise() }
+        link?.whenSupervisorEnds { stop.raise() }
+        return stop
+    }
+
     /// Runs `work` until the latch is raised, and then cancels it. Work that waits for the store is
     /// left behind: when all of a cluster stops, no majority may be there to answer it.
     ///

@@ -162,9 +162,9 @@ package struct Supervisor {
         do throws(CommandError) {
             try children[index].start(program: program)
         } catch {
-            sayOnce("\(children[index].name): \(error.message)", of: index)
-            guard children[index].pid == nil else { return }
             let text: String = "\(children[index].name): \(error.message)"
+            sayOnce(text, of: index)
+            guard children[index].pid == nil else { return }
             children[index].noteDeath(text)
             let delay = RestartPolicy.delayMillisecondsMax
             children[index].state = .waiting(until: .now().advanced(milliseconds: delay))
@@ -177,9 +177,7 @@ package struct Supervisor {
         }
         reportObstacles(children.compactMap { $0.obstacle(hasReadyServer: hasReadyServer) })
         guard !hasBeenReady else { return }
-        if !hasServed,
-            children.allSatisfy({ [.agent, .network].contains($0.role) || $0.isSettled })
-        {
+        if !hasServed, children.filter(\.isServer).allSatisfy(\.isSettled) {
             hasServed = true
             try whenServing()
         }
@@ -253,17 +251,12 @@ package struct Supervisor {
             sayOnce("\(what); stays stopped; its log: \(log)", of: index)
             // Whoever runs the supervisor must see that this host has no replica left.
             let replicas: [ChildProcess] = children.filter(\.isServer)
-            if children[index].isServer,
-                replicas.allSatisfy({ if case .final = $0.state { true } else { false } })
-            {
+            if children[index].isServer, replicas.allSatisfy(\.hasStoppedForGood) {
                 throw CommandError(
                     "every replica has stopped for good; \(what)", exitCode: final.rawValue)
             }
         }
-        let anyAlive = children.contains { child in
-            if case .final = child.state { false } else { child.role != .network }
-        }
-        guard anyAlive else {
+        guard children.contains(where: { !$0.hasStoppedForGood && $0.role != .network }) else {
             throw CommandError("every process has stopped for good", exitCode: exit.code ?? 1)
         }
     }
@@ -291,9 +284,7 @@ package struct Supervisor {
 
     private func takeSignals() -> [Int32] {
         var bytes = Bytes(repeating: 0, count: 64)
-        let count = unsafe bytes.withUnsafeMutableBytes { buffer in
-            unsafe read(signals, buffer.baseAddress, buffer.count)
-        }
+        let count: Int = unsafe read(signals, &bytes, bytes.count)
         return bytes.prefix(max(0, count)).map { Int32($0) }
     }
 
@@ -378,5 +369,5 @@ package struct Supervisor {
 /// A line for the person at the terminal, at once.
 package func say(_ text: String, to descriptor: Int32 = 1) {
     let line = Bytes((text + "\n").utf8)
-    _ = unsafe line.withUnsafeBytes { unsafe Glibc.write(descriptor, $0.baseAddress, $0.count) }
+    _ = unsafe Glibc.write(descriptor, line, line.count)
 }

@@ -33,18 +33,16 @@ package struct SupervisorLink: Sendable {
         case progress(ProgressReport)
 
         init?(line: Substring) {
-            switch line {
-            case "ready": self = .ready
-            case "empty": self = .empty
-            case "no-sandbox": self = .noSandbox
-            case _ where line.hasPrefix("waiting "):
-                self = .waiting(String(line.dropFirst("waiting ".count)))
-            case _ where line.hasPrefix("failed "):
-                self = .failed(String(line.dropFirst("failed ".count)))
-            case _ where line.hasPrefix("notice "):
-                self = .notice(String(line.dropFirst("notice ".count)))
-            case _ where line.hasPrefix("progress "):
-                self = .progress(ProgressReport(line: line.dropFirst("progress ".count)))
+            let word: Substring = line.prefix { $0 != " " }
+            let rest: Substring = line.dropFirst(word.count + 1)
+            switch (word, hasText: word != line) {
+            case ("ready", false): self = .ready
+            case ("empty", false): self = .empty
+            case ("no-sandbox", false): self = .noSandbox
+            case ("waiting", true): self = .waiting(String(rest))
+            case ("failed", true): self = .failed(String(rest))
+            case ("notice", true): self = .notice(String(rest))
+            case ("progress", true): self = .progress(ProgressReport(line: rest))
             default: return nil
             }
         }
@@ -68,10 +66,7 @@ package struct SupervisorLink: Sendable {
 
     package func send(_ report: Report) {
         let line = Bytes((report.line + "\n").utf8)
-        _ = unsafe line.withUnsafeBytes {
-            unsafe Glibc.send(
-                Self.descriptor, $0.baseAddress, $0.count, Int32(truncatingIfNeeded: MSG_NOSIGNAL))
-        }
+        _ = unsafe Glibc.send(Self.descriptor, line, line.count, Int32(MSG_NOSIGNAL))
     }
 
     /// Reports this process's progress from now on, so that it is replaced if it stalls.

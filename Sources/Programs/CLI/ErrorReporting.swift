@@ -4,18 +4,25 @@ import HostFiles
 import Supervisor
 
 /// Runs a command's work and turns what goes wrong into one line and an exit code; a supervisor
-/// hears of it too.
+/// hears of it too. An `ExitCode` passes without a line.
 func reportingErrors(
     to link: SupervisorLink? = nil, _ body: () async throws -> Void
 ) async throws {
     do {
         try await body()
-    } catch {
+    } catch let error where !(error is ExitCode) {
         let error = CommandError(wrapping: error)
         reportError(error)
         link?.send(.failed(error.message))
         throw ExitCode(error.exitCode)
     }
+}
+
+/// Runs a process of a host. Its supervisor, if it has one, hears of its progress and its errors.
+func runSupervised(_ body: (SupervisorLink?) async throws -> Void) async throws {
+    let link = SupervisorLink()
+    link?.reportProgress()
+    try await reportingErrors(to: link) { try await body(link) }
 }
 
 /// A message whose commands between backquotes work for this caller and cluster.

@@ -18,13 +18,7 @@ public struct EtcdFlag: Sendable {
     /// Values that ask for what is so anyway: never refused or remarked on.
     public var harmless: [String] = []
 
-    public var variable: String {
-        "ETCD_"
-            + String(
-                name.map { character in
-                    character == "-" ? "_" : Character(character.uppercased())
-                })
-    }
+    public var variable: String { "ETCD_" + name.uppercased().replacing("-", with: "_") }
 
     static func handled(_ name: String, _ note: String, isSwitch: Bool = false) -> EtcdFlag {
         EtcdFlag(name: name, use: .handled, isSwitch: isSwitch, note: note)

@@ -12,12 +12,9 @@ public struct EtcdURL: Sendable, Hashable {
     }
 
     /// Nil unless the text is a URL that can be dialled.
-    public init?(_ text: some StringProtocol) {
-        self.init(text, takesAnyPort: false)
-    }
-
+    ///
     /// - Parameter takesAnyPort: allows port 0, for which the kernel picks a free one.
-    init?(_ text: some StringProtocol, takesAnyPort: Bool) {
+    public init?(_ text: some StringProtocol, takesAnyPort: Bool = false) {
         let text = String(text)
         for scheme in ["unix:", "unixs:"] where text.hasPrefix(scheme) {
             let path = String(text.dropFirst(scheme.count).trimmingPrefix("//"))
@@ -25,16 +22,9 @@ public struct EtcdURL: Sendable, Hashable {
             (isSecure, host, port, socketPath) = (scheme == "unixs:", "localhost", 0, path)
             return
         }
-        let rest: Substring
-        if text.hasPrefix("https://") {
-            isSecure = true
-            rest = text.dropFirst(8)
-        } else if text.hasPrefix("http://") {
-            isSecure = false
-            rest = text.dropFirst(7)
-        } else {
-            return nil
-        }
+        isSecure = text.hasPrefix("https://")
+        guard isSecure || text.hasPrefix("http://") else { return nil }
+        let rest: Substring = text.trimmingPrefix(isSecure ? "https://" : "http://")
         guard let colon = rest.lastIndex(of: ":"), colon > rest.startIndex,
             let port = UInt16(rest[rest.index(after: colon)...]), port > 0 || takesAnyPort
         else { return nil }

@@ -1,4 +1,5 @@
 import Glibc
+import Host
 import Logging
 import Supervisor
 
@@ -32,14 +33,13 @@ struct ServiceManager: Sendable {
         let length = socklen_t(MemoryLayout<sa_family_t>.size + name.count)
         let type = Int32(SOCK_DGRAM.rawValue | SOCK_CLOEXEC.rawValue | SOCK_NONBLOCK.rawValue)
         let descriptor: Int32 = socket(AF_UNIX, type, 0)
-        guard descriptor >= 0 else { return unsafe String(cString: strerror(errno)) }
+        guard descriptor >= 0 else { return errnoText(errno) }
         defer { close(descriptor) }
         let sent: Int = unsafe withUnsafePointer(to: &address) { pointer in
             unsafe pointer.withMemoryRebound(to: sockaddr.self, capacity: 1) {
                 unsafe sendto(descriptor, message, message.utf8.count, 0, $0, length)
             }
         }
-        guard sent < 0 else { return nil }
-        return unsafe String(cString: strerror(errno))
+        return sent < 0 ? errnoText(errno) : nil
     }
 }

@@ -9,6 +9,18 @@ import NodeAgent
 import Stalls
 
 extension AgentProcess {
+    /// Of several nodes on one host, the first probes. An agent that was started by hand may have
+    /// no network process beside it, and the user's CNI plugins would not connect the probes.
+    func makeProbes(_ network: NetworkSettings, _ joined: HostSettings?) async throws -> HostProbes
+    {
+        let probesPods: Bool =
+            try NetworkSettings.hasHostAddress && link != nil && speaksForHost
+            && !hostFiles.hasForeignPodInterfaces()
+        return try await onThread { [kubernetes] in
+            HostProbes(network, joined, kubernetes, probesPods: probesPods)
+        }
+    }
+
     /// Keeps the Node's conditions about its network and clock until the task is cancelled.
     func reportHealth(_ probes: HostProbes, _ client: HealthClient, of agent: NodeAgent) async {
         let report: HostProbes.Report = agent.setCondition

@@ -1,3 +1,4 @@
+import AddressRecords
 import Addresses
 import Basics
 import CRI
@@ -24,7 +25,6 @@ import ProcessRuntime
 import RemoteStore
 import Resources
 import SettingsSync
-import Store
 package import Supervisor
 import VolumeCopies
 import Volumes
@@ -310,12 +310,7 @@ package struct AgentProcess {
     }
 
     private func clientTLS() throws(CommandError) -> TLSClientOptions {
-        let base = "\(directory.pkiPath)/\(directory.isJoinedHost ? "node" : node)"
-        let certificate = try CertificateFiles.shown(
-            certificate: base + ".crt", key: base + ".key")
-        var tls = TLSClientOptions(
-            authorityPEM: try CertificateFiles.authority(directory.pkiPath + "/api-ca.crt"),
-            certificate: certificate)
+        var tls: TLSClientOptions = try directory.nodeTLS(directory.isJoinedHost ? "node" : node)
         tls.isFromNode = true
         return tls
     }
@@ -343,21 +338,14 @@ package struct AgentProcess {
             }
             told = problem
             if problem == nil,
-                let found = try? await store.range(RangeRequest(.key(key))).keyValues.first,
-                let object = try? Object.decode(found), isReady(object)
+                let found = try? await store.record(key),
+                let object = try? Object.decode(found), Eligibility.isReady(object)
             {
                 link?.send(.ready)
                 return
             }
             pause = min(pause + 2, 50)
             try? await Task.sleep(for: .milliseconds(pause))
-        }
-    }
-
-    private func isReady(_ node: Object) -> Bool {
-        let conditions = node.json.path("status", "conditions")?.elements ?? []
-        return conditions.contains {
-            $0["type"]?.stringValue == "Ready" && $0["status"]?.stringValue == "True"
         }
     }
 

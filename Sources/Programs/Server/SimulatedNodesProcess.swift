@@ -1,8 +1,6 @@
 import Credentials
 import HTTP
-import Host
 package import HostFiles
-import NIOPosix
 import RemoteStore
 import Sandbox
 import Store
@@ -20,15 +18,9 @@ package struct SimulatedNodesProcess {
 
     /// Runs until a signal comes or the supervisor ends.
     package func run(_ link: SupervisorLink) async throws {
-        let stop = StopLatch()
-        StopSignals.whenRaised { stop.raise() }
-        link.whenSupervisorEnds { stop.raise() }
+        let stop: StopLatch = .atSignal(orEndOf: link)
         let (layout, network) = (try hostFiles.layout, try hostFiles.network)
-        let servers: ExternalStore =
-            layout.externalStore ?? directory.ownStore(at: layout.storeEndpoints)
-        let channel = GRPCChannel(
-            endpoints: try servers.addresses(), tls: try servers.tls(),
-            group: MultiThreadedEventLoopGroup.singleton)
+        let channel: GRPCChannel = try directory.store(of: layout).channel()
         defer { channel.close() }
         let remote = RemoteStore(channel: channel, commitsWhole: layout.externalStore == nil)
         let store: any Store = try await AccessKeys(directory: directory).objectStore(

@@ -1,7 +1,7 @@
 package import Basics
 import HostFiles
 
-package import struct Host.CommandError
+import struct Host.CommandError
 
 extension HostSpecification {
     private struct Header: Decodable {
@@ -23,29 +23,21 @@ extension HostSpecification {
     private static let variableBytesMax: Int = 131_071
 
     /// Reads what `encoded` of this release or an earlier one has made.
-    package init(decoding bytes: Bytes) throws(CommandError) {
-        do {
-            let header: Header = try JoinCoding.decode(bytes)
-            guard header.format <= Self.formatVersion else {
-                throw CommandError("format \(header.format) is newer than this martlet understands")
-            }
-            self = try (JoinCoding.decode(bytes) as Document).specification
-        } catch {
-            throw CommandError(wrapping: error)
+    package init(decoding bytes: Bytes) throws {
+        let header: Header = try JoinCoding.decode(bytes)
+        guard header.format <= Self.formatVersion else {
+            throw CommandError("format \(header.format) is newer than this martlet understands")
         }
+        self = try (JoinCoding.decode(bytes) as Document).specification
     }
 
     /// One line of JSON, without the join token.
-    package func encoded() throws(CommandError) -> Bytes {
-        do {
-            return try JoinCoding.encode(Document(format: Self.formatVersion, specification: self))
-        } catch {
-            throw CommandError(wrapping: error)
-        }
+    package func encoded() throws -> Bytes {
+        try JoinCoding.encode(Document(format: Self.formatVersion, specification: self))
     }
 
     /// The entry `NAME=VALUE` that gives a child this value. It needs no room on a disk.
-    package func handOver() throws(CommandError) -> String {
+    package func handOver() throws -> String {
         let entry: String = Self.variable + "=" + String(decoding: try encoded(), as: UTF8.self)
         guard entry.utf8.count <= Self.variableBytesMax else {
             throw CommandError("the host's settings take more than 128 KiB")

@@ -19,10 +19,8 @@ package enum OwnerCertificate {
         else { return nil }
         let authority = try CertificateAuthority(
             pair: try CertificateFiles.pair(certificate: base + ".crt", key: base + ".key"))
-        let pair: CertificatePair = try authority.issue(
-            CertificateRequest(commonName: name, isClient: true), now: .now())
         return TLSClientOptions(
             authorityPEM: try CertificateFiles.authority(base + ".crt"),
-            certificate: TLSCertificate(chainPEM: pair.certificatePEM, keyPEM: pair.keyPEM))
+            certificate: try authority.clientCertificate(for: name))
     }
 }

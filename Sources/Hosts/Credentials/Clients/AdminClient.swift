@@ -16,12 +16,9 @@ package struct AdminClient: Sendable {
     package init(_ hostFiles: StoredHost, user: String) async throws {
         let directory: DataDirectory = hostFiles.directory
         let authority: CertificateAuthority = try AccessKeys(directory: directory).authority()
-        let pair: CertificatePair = try authority.issue(
-            CertificateRequest(commonName: user, organizations: ["system:masters"], isClient: true),
-            now: .now())
         let tls = TLSClientOptions(
             authorityPEM: try directory.apiTrust(),
-            certificate: TLSCertificate(chainPEM: pair.certificatePEM, keyPEM: pair.keyPEM))
+            certificate: try authority.clientCertificate(for: user, in: ["system:masters"]))
         let servers: [ServerAddress] = try KnownServers(hostFiles).all
         var fallback: HTTPClientConnection?
         for server in servers {

@@ -23,12 +23,10 @@ package struct HostAdministration {
         entrance = host.sharedServer ?? own
         servers = try KnownServers(hostFiles).all.filter { !$0.name.isEmpty }
         let authority: CertificateAuthority = try ClusterPKI(directory, now: .now()).api
-        let request = CertificateRequest(
-            commonName: "kubernetes-admin", organizations: ["system:masters"], isClient: true)
-        let pair: CertificatePair = try authority.issue(request, now: .now())
         tls = TLSClientOptions(
             authorityPEM: try directory.apiTrust(),
-            certificate: TLSCertificate(chainPEM: pair.certificatePEM, keyPEM: pair.keyPEM))
+            certificate: try authority.clientCertificate(
+                for: "kubernetes-admin", in: ["system:masters"]))
     }
 
     var client: JoinClient { JoinClient(servers: servers, tls: tls) }

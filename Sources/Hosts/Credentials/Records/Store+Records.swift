@@ -20,17 +20,21 @@ extension Store {
             do {
                 let listed: RangeResponse = try await range(RangeRequest(.prefix(prefix)))
                 await body(listed.keyValues)
-                let stream: any WatchStream = watch(
-                    WatchRequest(.prefix(prefix), startRevision: listed.revision + 1))
-                defer { stream.cancel() }
-                try await withTaskCancellationHandler {
-                    while try await stream.next().events.isEmpty {}
-                } onCancel: {
-                    stream.cancel()
-                }
+                try await waitForChange(in: .prefix(prefix), after: listed.revision)
             } catch {
                 try? await Task.sleep(for: .milliseconds(500))
             }
+        }
+    }
+
+    /// Returns at the first change of these keys after a revision.
+    package func waitForChange(in range: KeyRange, after revision: Int64) async throws {
+        let stream: any WatchStream = watch(WatchRequest(range, startRevision: revision + 1))
+        defer { stream.cancel() }
+        try await withTaskCancellationHandler {
+            while try await stream.next().events.isEmpty {}
+        } onCancel: {
+            stream.cancel()
         }
     }
 }

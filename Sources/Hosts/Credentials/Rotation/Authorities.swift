@@ -151,10 +151,12 @@ extension DataDirectory {
     }
 
     /// What a joined host shows to its servers, and whom it trusts.
-    package func nodeTLS() throws(CommandError) -> TLSClientOptions {
+    ///
+    /// - Parameter name: of the pair in `pki`, for a process that has another one.
+    package func nodeTLS(_ name: String = "node") throws(CommandError) -> TLSClientOptions {
         TLSClientOptions(
             authorityPEM: try apiTrust(),
             certificate: try CertificateFiles.shown(
-                certificate: pkiPath + "/node.crt", key: pkiPath + "/node.key"))
+                certificate: "\(pkiPath)/\(name).crt", key: "\(pkiPath)/\(name).key"))
     }
 }

@@ -63,12 +63,8 @@ package struct BackupSettings: Codable, Sendable, Equatable {
         StateFile(decoding: directory.path + "/backup.json", formatMax: formatVersion)
     }
 
-    static func read(_ directory: DataDirectory) throws(CommandError) -> BackupSettings {
-        try file(in: directory).get() ?? BackupSettings()
-    }
-
     package func write(to directory: DataDirectory) throws {
-        guard try Self.read(directory) != self else { return }
+        guard try Self.file(in: directory).get() ?? BackupSettings() != self else { return }
         let bytes: Bytes = try JoinCoding.encode(self) + [0x0a]
         try Files.save(directory.path + "/backup.json", bytes, mode: 0o600)
     }

@@ -1,5 +1,6 @@
 package import Documents
 package import Host
+package import ReplicaCore
 
 /// What `DATA-DIR/cluster.json` says: who belongs to the cluster, at which addresses and ports.
 package struct ClusterLayout: Sendable, Hashable {
@@ -124,6 +125,32 @@ package struct ClusterLayout: Sendable, Hashable {
             throw CommandError("there is no replica \(number): the cluster has \(replicas.count)")
         }
         return found
+    }
+
+    /// The replicas as the store knows them.
+    package var members: [ReplicaMember] {
+        replicas.map { replica in
+            ReplicaMember(
+                id: replica.memberID, name: replica.name, peerHost: replica.host,
+                peerPort: replica.peerPort,
+                clientURLs: replica.storePort == 0 ? replica.clientURLs : [url(of: replica)])
+        }
+    }
+
+    /// A store that begins with earlier data, and whose members etcd's flags describe.
+    package init(restoring members: [ReplicaMember], clusterID: UInt64, isPlaintext: Bool) {
+        let replicas: [Replica] = zip(1..., members).map { number, member in
+            var replica = Replica(
+                number: number, memberID: member.id, host: member.peerHost, storePort: 0,
+                apiPort: 0)
+            (replica.name, replica.peerPort) = (member.name, member.peerPort)
+            replica.clientURLs = member.clientURLs
+            return replica
+        }
+        self.init(
+            clusterID: clusterID, replicas: replicas, nodes: [], isStoreOnly: true,
+            isPlaintext: isPlaintext, isBootstrapped: true)
+        isRestored = true
     }
 
     package init(
@@ -263,7 +290,4 @@ extension ClusterLayout {
 }
 
 /// Sixteen lower-case digits.
-package func hexadecimal(_ value: UInt64) -> String {
-    let digits = String(value, radix: 16)
-    return String(repeating: "0", count: 16 - digits.count) + digits
-}
+package func hexadecimal(_ value: UInt64) -> String { ReplicaDirectory.digits(value) }

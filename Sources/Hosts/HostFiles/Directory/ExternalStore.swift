@@ -3,6 +3,7 @@ package import Documents
 package import HTTP
 package import Host
 import NIOCore
+import NIOPosix
 import PKI
 
 /// A store that this cluster does not run itself: the client ports of an etcd cluster, or of
@@ -62,6 +63,15 @@ package struct ExternalStore: Codable, Sendable, Hashable {
         try endpoints.map(Self.address)
     }
 
+    /// A channel to all endpoints, which the caller closes.
+    ///
+    /// - Parameter owner: replaces the certificate of these settings.
+    package func channel(as owner: TLSClientOptions? = nil) throws(CommandError) -> GRPCChannel {
+        let options: TLSClientOptions? = if let owner { owner } else { try tls() }
+        return GRPCChannel(
+            endpoints: try addresses(), tls: options, group: MultiThreadedEventLoopGroup.singleton)
+    }
+
     /// Nil for plaintext. The files are looked at here, where their names are known.
     package func tls(_ flags: Flags = Flags()) throws(CommandError) -> TLSClientOptions? {
         let secure = endpoints.filter { $0.hasPrefix("https://") }
@@ -104,6 +114,11 @@ package struct ExternalStore: Codable, Sendable, Hashable {
 }
 
 extension DataDirectory {
+    /// The external store of this layout, or else its replicas.
+    package func store(of layout: ClusterLayout) -> ExternalStore {
+        layout.externalStore ?? ownStore(at: layout.storeEndpoints)
+    }
+
     /// The cluster's own store at these endpoints, with the client's certificate in `pki`.
     package func ownStore(at endpoints: [String]) -> ExternalStore {
         ExternalStore(

@@ -108,10 +108,6 @@ package struct HostSettings: Codable, Sendable {
         StateFile(decoding: directory.hostPath, formatMax: formatVersion)
     }
 
-    static func read(_ directory: DataDirectory) throws(CommandError) -> HostSettings? {
-        try file(in: directory).get()
-    }
-
     package func write(to directory: DataDirectory) throws {
         try Files.save(directory.hostPath, try JoinCoding.encode(self) + [0x0a], mode: 0o600)
         try Files.syncFolder(of: directory.hostPath)

@@ -14,7 +14,7 @@ package struct HostWatch: Sendable {
     /// The present settings, or the last ones that could be read.
     package mutating func latest() -> HostSettings {
         if let bytes = try? Files.load(directory.hostPath), bytes != contents,
-            let read = try? HostSettings.read(directory)
+            case .present(let read) = HostSettings.file(in: directory)
         {
             (contents, host) = (bytes, read)
         }

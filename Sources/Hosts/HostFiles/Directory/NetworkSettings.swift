@@ -53,11 +53,7 @@ package struct NetworkSettings: Sendable, Hashable {
     package static let simulatedRange: IPNetwork = privateRange(160, prefixLength: 11)
 
     /// `10.N.0.0/16`
-    package static func privateRange(_ number: UInt8) -> IPNetwork {
-        privateRange(number, prefixLength: 16)
-    }
-
-    private static func privateRange(_ number: UInt8, prefixLength: Int) -> IPNetwork {
+    package static func privateRange(_ number: UInt8, prefixLength: Int = 16) -> IPNetwork {
         let base = IPAddress(v4: 10 << 24 | UInt32(number) << 16)
         guard let range = IPNetwork(base, prefixLength: prefixLength) else {
             preconditionFailure("no /\(prefixLength)")
@@ -102,10 +98,6 @@ package struct NetworkSettings: Sendable, Hashable {
 
     static func file(in directory: DataDirectory) -> StateFile<NetworkSettings> {
         StateFile(path(in: directory), formatMax: formatVersion) { try parse($0, in: directory) }
-    }
-
-    static func read(_ directory: DataDirectory) throws(CommandError) -> NetworkSettings {
-        try file(in: directory).get() ?? NetworkSettings()
     }
 
     private static func parse(_ json: JSON, in directory: DataDirectory) throws -> NetworkSettings {

@@ -23,11 +23,6 @@ package struct RememberedFlags: Codable, Sendable, Equatable {
     /// Their paths must be absolute.
     package init(flags: [GivenFlag] = []) { self.flags = flags }
 
-    /// None for a directory without the file. Throws if it is unreadable.
-    init(_ directory: DataDirectory) throws(CommandError) {
-        self = try Self.file(in: directory).advising("delete it").get() ?? RememberedFlags()
-    }
-
     private init(json: JSON) throws {
         for entry in try json.optionalField("flags", \.arrayValue) ?? [] {
             guard let text = entry.stringValue, text.hasPrefix("--"), text != "--" else {
@@ -72,7 +67,7 @@ package struct RememberedFlags: Codable, Sendable, Equatable {
     }
 
     package func write(to directory: DataDirectory) throws(CommandError) {
-        guard (try? RememberedFlags(directory)) != self else { return }
+        guard (try? directory.load().remembered) != self else { return }
         var json: JSON = [
             "format": .integer(Self.formatVersion),
             "flags": .array(flags.map { .string($0.description) }),

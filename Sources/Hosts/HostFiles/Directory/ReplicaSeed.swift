@@ -1,5 +1,5 @@
 package import Host
-package import ReplicaCore
+import ReplicaCore
 
 /// Lays out a replica's directory from a snapshot, before the replica's first start.
 package enum ReplicaSeed {
@@ -12,20 +12,6 @@ package enum ReplicaSeed {
                 name: replica.name, members: layout.members)
         } catch {
             throw CommandError(error.description, exitCode: error.exitCode)
-        }
-    }
-}
-
-extension ClusterLayout {
-    /// The replicas as the store knows them.
-    package var members: [ReplicaMember] {
-        let scheme = isPlaintext ? "http" : "https"
-        return replicas.map { replica in
-            ReplicaMember(
-                id: replica.memberID, name: replica.name, peerHost: replica.host,
-                peerPort: replica.peerPort,
-                clientURLs: replica.storePort == 0
-                    ? replica.clientURLs : ["\(scheme)://\(replica.host):\(replica.storePort)"])
         }
     }
 }

@@ -59,10 +59,6 @@ package struct RuntimeSettings: Sendable, Hashable {
         StateFile(directory.path + "/runtime.json", formatMax: formatVersion, parse: parse)
     }
 
-    static func read(_ directory: DataDirectory) throws(CommandError) -> RuntimeSettings {
-        try file(in: directory).get() ?? RuntimeSettings()
-    }
-
     private static func parse(_ json: JSON) throws -> RuntimeSettings {
         let listed: [String] = try json.optionalField("mirrors", \.allStrings) ?? []
         let mirrors: [RegistryMirror] = listed.compactMap { RegistryMirror($0) }
@@ -77,7 +73,7 @@ package struct RuntimeSettings: Sendable, Hashable {
     }
 
     package func write(to directory: DataDirectory) throws(CommandError) {
-        guard try Self.read(directory) != self else { return }
+        guard try Self.file(in: directory).get() ?? RuntimeSettings() != self else { return }
         var json: JSON = [
             "format": .integer(Self.formatVersion), "runtime": .string(kind.rawValue),
             "socket": .string(socketPath),

@@ -100,7 +100,7 @@ extension DataDirectory {
     @discardableResult
     package func updateHost(_ change: (inout HostSettings) throws -> Void) throws -> HostSettings? {
         try FolderLock.replacing(hostPath) {
-            guard let old = try HostSettings.read(self) else { return nil }
+            guard let old = try HostSettings.file(in: self).get() else { return nil }
             var new: HostSettings = old
             try change(&new)
             if try JoinCoding.encode(new) != JoinCoding.encode(old) { try new.write(to: self) }

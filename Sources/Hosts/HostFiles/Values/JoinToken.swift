@@ -1,5 +1,4 @@
 import Basics
-import Crypto
 
 public enum HostRole: String, Codable, Sendable, CaseIterable {
     case agent, server
@@ -35,7 +34,7 @@ public struct JoinToken: Sendable, Hashable, CustomStringConvertible {
     public func pins(_ authorityPEM: String) -> Bool { sha256(authorityPEM) == authorityHash }
 }
 
-package func sha256(_ text: String) -> String { Bytes(SHA256.hash(data: Bytes(text.utf8))).hex }
+package func sha256(_ text: String) -> String { Bytes(text.utf8).sha256.hex }
 
 func randomHex(bytes count: Int) -> String {
     let bytes: Bytes = (0..<count).map { _ in UInt8.random(in: .min ... .max) }

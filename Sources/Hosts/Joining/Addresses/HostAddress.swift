@@ -97,9 +97,6 @@ package struct HostAddress {
     }
 
     private static func query(_ arguments: [String]) -> [JSON] {
-        guard let ip = HostProgram.find("ip"),
-            let result = try? HostProgram.runBlocking(ip, ["-4", "-json"] + arguments)
-        else { return [] }
-        return (try? JSON.parse(result.output))?.elements ?? []
+        HostLink.query(["-4"] + arguments)
     }
 }

@@ -47,7 +47,8 @@ package struct HostLink {
         }
     }
 
-    private static func query(_ arguments: [String]) -> [JSON] {
+    /// What `ip` answers; nothing if it fails.
+    static func query(_ arguments: [String]) -> [JSON] {
         guard let ip = HostProgram.find("ip"),
             let result = try? HostProgram.runBlocking(ip, ["-json"] + arguments)
         else { return [] }

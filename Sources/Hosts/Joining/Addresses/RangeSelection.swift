@@ -104,9 +104,10 @@ package struct RangeSelection {
     private func unusedRange(
         _ numbers: [UInt8], avoiding other: IPNetwork?, flag: String
     ) throws(CommandError) -> IPNetwork {
-        for range in numbers.map(NetworkSettings.privateRange) where other?.overlaps(range) != true
-        {
-            guard !routes.contains(where: { $0.conflicts(with: range) }),
+        for number in numbers {
+            let range: IPNetwork = NetworkSettings.privateRange(number)
+            guard other?.overlaps(range) != true,
+                !routes.contains(where: { $0.conflicts(with: range) }),
                 !nameservers.contains(where: { range.contains($0.address) })
             else { continue }
             if Self.reserve(range) { return range }

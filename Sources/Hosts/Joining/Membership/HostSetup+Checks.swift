@@ -6,8 +6,6 @@ import HostFiles
 import HostPlan
 import KernelRoutes
 import Kinds
-import NIOCore
-import NIOPosix
 import Objects
 import PluginParameters
 import RemoteStore
@@ -115,9 +113,7 @@ extension HostSetup {
     /// A second founder would share the first one's state, but not its CAs and keys.
     func checkEtcdIsUnused() async throws {
         guard let etcd = options.externalStore else { return }
-        let channel = GRPCChannel(
-            endpoints: try etcd.addresses(), tls: try etcd.tls(),
-            group: MultiThreadedEventLoopGroup.singleton)
+        let channel: GRPCChannel = try etcd.channel()
         defer { channel.close() }
         let store = RemoteStore(channel: channel, patienceMilliseconds: 15_000)
         let servers: [ServerAddress]

@@ -8,16 +8,13 @@ extension HostSetup {
     mutating func checkIPv6() throws(CommandError) {
         try network.adoptIPv6(options.kubernetes.network, mayAdd: false)
         try network.checkIPv6(options.kubernetes.network, isUsable: NetworkSettings.isIPv6Usable)
-        guard let ranges = network.ipv6 else {
+        guard network.ipv6 != nil else {
             guard let given = options.ipv6Address else { return }
             throw CommandError("--node-ip \(given): the cluster uses only IPv4")
         }
         host.ipv6Address = try ipv6Address()
         guard let address = host.ipv6Address else { return }
-        for (flag, range) in [
-            ("--cluster-cidr", ranges.cluster), ("--service-cidr", ranges.service),
-        ]
-        where range.contains(address) {
+        for (flag, range) in network.rangesByFlag where range.contains(address) {
             throw CommandError("\(flag) \(range) overlaps the node address \(address)")
         }
     }

@@ -133,14 +133,12 @@ package struct HostRegistry: Sendable {
         return holder != nil || node != nil
     }
 
-    private func withdraw(_ addresses: [String], fromGateways kind: ResourceKind) async throws {
-        guard kind.hasSubresource(.status) else { return }
-        for found in try await pipeline.cache.list(ObjectSelector(kind), .current).objects {
-            _ = try await pipeline.update(
-                kind, namespace: found.namespace, name: found.name, subresource: .status,
-                Self.system
-            ) { (object: Object) throws(APIError) -> JSON in
-                var json: JSON = object.json
+    /// Each ingress process publishes its own address, and cannot take back one that it has lost.
+    func withdrawFromIngresses(_ addresses: [String]) async throws {
+        for kind in Kinds.all
+        where GatewayAPI.standIn(for: kind) == GatewayAPI.gateway && kind.hasSubresource(.status) {
+            try await updateStatuses(of: kind) { gateway in
+                var json: JSON = gateway.json
                 guard let listed = json.path("status", "addresses")?.arrayValue else { return json }
                 let kept: [JSON] = listed.filter {
                     !addresses.contains($0["value"]?.stringValue ?? "")
@@ -149,22 +147,21 @@ package struct HostRegistry: Sendable {
                 return json
             }
         }
+        try await updateStatuses(of: .ingress) { object in
+            var ingress = NetworkingV1.Ingress(object)
+            ingress.status.loadBalancer.ingress.removeAll { addresses.contains($0.ip) }
+            return ingress.json
+        }
     }
 
-    /// Each ingress process publishes its own address, and cannot take back one that it has lost.
-    func withdrawFromIngresses(_ addresses: [String]) async throws {
-        for kind in Kinds.all where GatewayAPI.standIn(for: kind) == GatewayAPI.gateway {
-            try await withdraw(addresses, fromGateways: kind)
-        }
-        for found in try await pipeline.cache.list(ObjectSelector(.ingress), .current).objects {
+    private func updateStatuses(of kind: ResourceKind, _ change: @Sendable (Object) -> JSON)
+        async throws
+    {
+        for found in try await pipeline.cache.list(ObjectSelector(kind), .current).objects {
             _ = try await pipeline.update(
-                .ingress, namespace: found.namespace, name: found.name, subresource: .status,
+                kind, namespace: found.namespace, name: found.name, subresource: .status,
                 Self.system
-            ) { (object: Object) throws(APIError) -> JSON in
-                var ingress = NetworkingV1.Ingress(object)
-                ingress.status.loadBalancer.ingress.removeAll { addresses.contains($0.ip) }
-                return ingress.json
-            }
+            ) { (object: Object) throws(APIError) -> JSON in change(object) }
         }
     }
 

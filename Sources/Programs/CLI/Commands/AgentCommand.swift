@@ -33,9 +33,7 @@ struct AgentCommand: HostCommand {
     static func run(_ node: String, in directory: DataDirectory, of host: HostSpecification)
         async throws
     {
-        let link = SupervisorLink()
-        link?.reportProgress()
-        try await reportingErrors(to: link) {
+        try await runSupervised { link in
             let hostFiles: StoredHost = directory.load()
             guard try hostFiles.layout.nodes.contains(node) else {
                 throw CommandError("\(node) is no node of \(directory.path)")

@@ -19,7 +19,7 @@ extension BackupCommand {
         var repository: String?
         @OptionGroup var password: RepositoryPasswordFlag
         @OptionGroup var place: AnyDirectoryFlags
-        @OptionGroup var output: ListingOutput
+        @OptionGroup var output: OutputFlag
 
         func validate() throws {
             if password.backupPasswordFile != nil, repository == nil {

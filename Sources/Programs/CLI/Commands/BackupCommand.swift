@@ -158,10 +158,9 @@ struct BackupCommand: ParsableCommand {
         ) async throws -> BackupReport {
             let connection: StoreConnection = try await place.connect()
             let snapshot: String = path + ".snapshot"
-            let descriptor: Int32 = unsafe open(snapshot, O_RDWR | O_CREAT | O_CLOEXEC, 0o600)
-            guard descriptor >= 0 else { throw Files.failure("cannot write", snapshot) }
-            defer { close(descriptor) }
-            var download = SnapshotDownload(connection, descriptor: descriptor, path: snapshot)
+            let part = try DownloadFile(snapshot)
+            defer { part.close() }
+            var download = SnapshotDownload(connection, into: part)
             if let current = await currentReplica(connection) { download.endpoints = [current] }
             do { try await download.run() } catch let error as SnapshotDownload.Interrupted {
                 throw CommandError(
@@ -204,10 +203,8 @@ struct BackupCommand: ParsableCommand {
 
         func perform() async throws {
             let dataDir = clusterRequest?.directory.path
-            let host: String? = [dataDir, ".martlet", DataDirectory.hostDefault].compactMap {
-                $0
-            }
-            .first { DataDirectory($0).hasLayout }
+            let places: [String?] = [dataDir, ".martlet", DataDirectory.hostDefault]
+            let host: String? = places.compactMap { $0 }.first { DataDirectory($0).hasLayout }
             let clusterID = dataDir.flatMap { try? DataDirectory($0).load().layout }?.clusterID
             let request = password.request(
                 for: file, identity: backupIdentity, in: host.map { DataDirectory($0) })

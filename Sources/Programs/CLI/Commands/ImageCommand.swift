@@ -67,7 +67,8 @@ struct ImageCommand: AsyncParsableCommand {
         }
 
         func perform() async throws {
-            let (directory, image): (DataDirectory, String?) = try target()
+            let directory = ClusterRequest(name: clusterName, dataDir: local.dataDir).directory
+            let image: String? = clusterName == nil ? tag ?? name : tag
             if let image, files.count > 1 {
                 throw CommandError(
                     "there is no cluster named \(image), and several images cannot get one name")
@@ -108,11 +109,6 @@ struct ImageCommand: AsyncParsableCommand {
             guard let name, local.dataDir.given == nil else { return nil }
             let mayNameImage = DataDirectory(local.dataDir.value).hasLayout || name.contains(":")
             return tag == nil && mayNameImage && !NamedCluster.exists(name) ? nil : name
-        }
-
-        private func target() throws(CommandError) -> (DataDirectory, image: String?) {
-            let directory = ClusterRequest(name: clusterName, dataDir: local.dataDir).directory
-            return (directory, clusterName == nil ? tag ?? name : tag)
         }
     }
 

@@ -21,9 +21,7 @@ struct NetworkCommand: HostCommand {
     }
 
     static func run(in directory: DataDirectory, _ kubernetes: KubernetesOptions) async throws {
-        let link: SupervisorLink? = SupervisorLink()
-        link?.reportProgress()
-        try await reportingErrors(to: link) {
+        try await runSupervised { link in
             let stop = StopLatch()
             let isOrphaned = Locked(false)
             StopSignals.whenRaised {

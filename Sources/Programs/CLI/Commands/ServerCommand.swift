@@ -46,7 +46,8 @@ struct ServerCommand: HostCommand {
         }
         let replica: Int? = configuration.flags.value(of: "replica").flatMap { Int($0) }
         let external: ExternalStore? = host.options.externalStore
-        try await Self.untilStopped { link, stop in
+        try await runSupervised { link in
+            let stop: StopLatch = .atSignal(orEndOf: link)
             guard replica != nil || external != nil else {
                 let arguments: [String] = memberArguments(configuration)
                 return try await Self.memberProcess(arguments, host, link, until: stop)?.run(
@@ -62,19 +63,8 @@ struct ServerCommand: HostCommand {
     }
 
     static func run(replica: Int, of host: HostSpecification) async throws {
-        try await untilStopped { try await serve(replica, host, on: nil, $0, until: $1) }
-    }
-
-    private static func untilStopped(_ body: (SupervisorLink?, StopLatch) async throws -> Void)
-        async throws
-    {
-        let link = SupervisorLink()
-        link?.reportProgress()
-        try await reportingErrors(to: link) {
-            let stop = StopLatch()
-            StopSignals.whenRaised { stop.raise() }
-            link?.whenSupervisorEnds { stop.raise() }
-            try await body(link, stop)
+        try await runSupervised { link in
+            try await serve(replica, host, on: nil, link, until: .atSignal(orEndOf: link))
         }
     }
 

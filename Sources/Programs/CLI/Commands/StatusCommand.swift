@@ -7,7 +7,7 @@ import Maintenance
 import Supervisor
 
 /// `martlet status`
-struct StatusCommand: AsyncParsableCommand {
+struct StatusCommand: ReportingCommand {
     static let configuration = CommandConfiguration(
         commandName: "status", abstract: "Say whether the cluster is healthy, and what is not.",
         discussion: """
@@ -29,15 +29,11 @@ struct StatusCommand: AsyncParsableCommand {
         }
     }
 
-    func run() async throws {
-        var checks: [ClusterHealth.Check] = []
-        var findings: Result<Int, CommandError>?
-        try await reportingErrors {
-            let health = try ClusterHealth(place.directory.load())
-            async let count = health.findingCount()
-            checks = await health.checks()
-            findings = await count
-        }
+    func perform() async throws {
+        let health = try ClusterHealth(place.directory.load())
+        async let counting: Result<Int, CommandError>? = health.findingCount()
+        let checks: [ClusterHealth.Check] = await health.checks()
+        let findings: Result<Int, CommandError>? = await counting
         let isHealthy: Bool = checks.allSatisfy(\.isHealthy)
         if output == "json" {
             let items: [JSON] = checks.map {

@@ -63,7 +63,7 @@ struct VolumeCommand: ParsableCommand {
                 """)
 
         @OptionGroup var place: AnyDirectoryFlags
-        @OptionGroup var output: ListingOutput
+        @OptionGroup var output: OutputFlag
 
         func perform() async throws {
             // A cluster on an external etcd has volumes, but no backups.

@@ -2,7 +2,6 @@ import ArgumentParser
 import Basics
 import Configuration
 import EtcdMember
-import Host
 import HostFiles
 import Logging
 import Server
@@ -32,8 +31,7 @@ enum StandIn: String, CaseIterable {
         if arguments.contains("--help") || arguments.contains("-h") { return say(help) }
         if arguments.contains("--version") { return say(MartletVersion.text) }
         try await reportingErrors {
-            let stop = StopLatch()
-            StopSignals.whenRaised { stop.raise() }
+            let stop: StopLatch = .atSignal(orEndOf: nil)
             let (environment, log) = (ServerCommand.environment(), Logger.process)
             switch self {
             case .etcd:

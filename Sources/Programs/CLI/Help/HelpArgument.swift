@@ -37,12 +37,15 @@ struct HelpArgument {
         text = sentences.joined(separator: " ")
     }
 
+    /// The parser's descriptions of all arguments of a command. They take some milliseconds.
+    static func described(by command: any ParsableCommand.Type) -> [JSON] {
+        (try? JSON.parse(command._dumpHelp()))?.path("command", "arguments")?.elements ?? []
+    }
+
     /// Those that the full help shows, except `--help`. `--no-NAME` is a spelling of `--NAME`.
     static func all(of command: any ParsableCommand.Type) -> [HelpArgument] {
-        let described: JSON? = try? JSON.parse(command._dumpHelp())
         var found: [HelpArgument] = []
-        for json in described?.path("command", "arguments")?.elements ?? []
-        where json["shouldDisplay"] == true {
+        for json in described(by: command) where json["shouldDisplay"] == true {
             let argument = HelpArgument(json)
             if let last: String = found.last?.name, argument.name == "no-" + last {
                 found[found.count - 1].spellings += argument.spellings

@@ -69,8 +69,3 @@ extension HostSpecification {
         }
     }
 }
-
-/// A flag's path, as it can be used from any folder.
-func absolutePath(_ path: String) -> String {
-    path.isEmpty || path.hasPrefix("/") ? path : currentDirectory() + "/" + path
-}

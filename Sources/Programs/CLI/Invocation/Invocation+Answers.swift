@@ -69,10 +69,9 @@ extension Invocation {
     private var unknownOption: String? {
         // The description lacks the flags that only Martlet gives to a host's processes.
         guard !(command is any HostCommand.Type), command.configuration.subcommands.isEmpty,
-            command.configuration.shouldDisplay,
-            let help: JSON = try? JSON.parse(command._dumpHelp())
+            command.configuration.shouldDisplay
         else { return nil }
-        let names: [String] = (help.path("command", "arguments")?.elements ?? [])
+        let names: [String] = HelpArgument.described(by: command)
             .flatMap { $0["names"]?.elements ?? [] }.compactMap { $0["name"]?.stringValue }
         return words.prefix { $0 != "--" }.map { String($0.prefix { $0 != "=" }) }
             .first { $0.hasPrefix("--") && !names.contains(String($0.dropFirst(2))) }

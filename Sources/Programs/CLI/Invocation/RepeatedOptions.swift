@@ -21,8 +21,8 @@ enum RepeatedOptions {
         }
         let repeated: [String] = values.filter { $0.value.count > 1 }.keys.sorted()
         // The parser's description of a command takes some milliseconds, so it is rarely asked for.
-        guard !repeated.isEmpty, let help = try? JSON.parse(command._dumpHelp()) else { return [] }
-        let single: [JSON] = (help.path("command", "arguments")?.elements ?? [])
+        guard !repeated.isEmpty else { return [] }
+        let single: [JSON] = HelpArgument.described(by: command)
             .filter { $0["kind"] == "option" && $0["isRepeating"] != true }
             .flatMap { $0["names"]?.elements ?? [] }
         return repeated.filter { name in single.contains { $0["name"]?.stringValue == name } }

@@ -110,8 +110,7 @@ struct AccessCommand: ParsableCommand {
         static let configuration = CommandConfiguration(
             commandName: "list", abstract: "List the grants, without their tokens.")
 
-        @Option(name: [.customShort("o", allowingJoined: true), .long], help: "Output format.")
-        var output: ChangeOutputOptions.Format = .text
+        @OptionGroup var output: OutputFlag
 
         @OptionGroup var connection: ContextFlags
 

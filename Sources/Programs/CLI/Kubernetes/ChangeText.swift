@@ -2,29 +2,15 @@ import ArgumentParser
 import Basics
 import Documents
 import Glibc
-import Supervisor
 
 /// How the history commands print their results.
 struct ChangeOutputOptions: ParsableArguments {
-    enum Format: String, ExpressibleByArgument, CaseIterable { case text, json, yaml }
-
-    @Option(name: [.customShort("o", allowingJoined: true), .long], help: "Output format.")
-    var output: Format = .text
+    @OptionGroup var format: OutputFlag
 
     @Flag(help: "Show the values of Secrets.")
     var showSecrets: Bool = false
 
-    func print(_ result: JSON, text: () -> [String]) { output.print(result, text: text) }
-}
-
-extension ChangeOutputOptions.Format {
-    func print(_ result: JSON, text: () -> [String]) {
-        switch self {
-        case .json: say(result.description)
-        case .yaml: say(String(decoding: YAML.bytes(result).dropLast(), as: UTF8.self))
-        case .text: for line in text() { say(line) }
-        }
-    }
+    func print(_ result: JSON, text: () -> [String]) { format.print(result, text: text) }
 }
 
 /// Changes from the history API as lines for a terminal.

@@ -22,8 +22,7 @@ struct ChangesCommand: ReportingCommand {
     @Option(help: "Show at most this many changes, the most recent ones.")
     var limit: Int = 200
 
-    @Option(name: [.customShort("o", allowingJoined: true), .long], help: "Output format.")
-    var output: ChangeOutputOptions.Format = .text
+    @OptionGroup var output: OutputFlag
 
     @OptionGroup var connection: APIConnectionOptions
 

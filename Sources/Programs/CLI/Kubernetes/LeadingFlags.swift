@@ -1,10 +1,9 @@
+import Supervisor
+
 /// Accepts `martlet -n shop history …`, the order that kubectl users are used to.
 package enum LeadingFlags {
     private static let names: Set<Substring> = [
         "--kubeconfig", "--context", "-n", "--namespace", "--token", "--as", "--as-group", "--name",
-    ]
-    private static let commands: Set<String> = [
-        "history", "changes", "diff", "undo", "apply", "plan", "fork", "dashboard", "why",
     ]
 
     /// Moves a subcommand in front of the connection flags that precede it.
@@ -12,7 +11,7 @@ package enum LeadingFlags {
         var index: Int = 0
         while index < arguments.count {
             let word: String = arguments[index]
-            if commands.contains(word) {
+            if Hints.apiCommands.contains(word[...]) {
                 return [word] + arguments[..<index] + arguments[(index + 1)...]
             }
             guard word.hasPrefix("-n") || names.contains(word.prefix { $0 != "=" }) else { break }

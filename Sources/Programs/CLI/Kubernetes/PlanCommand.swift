@@ -5,7 +5,7 @@ import Host
 import Objects
 import Server
 
-struct PlanCommand: AsyncParsableCommand {
+struct PlanCommand: ReportingCommand {
     static let configuration = CommandConfiguration(
         commandName: "plan", abstract: "Show what would happen to pods, without changing anything.",
         discussion: """
@@ -51,8 +51,7 @@ struct PlanCommand: AsyncParsableCommand {
     @Option(help: ArgumentHelp("Lose the nodes with these labels.", valueName: "selector"))
     var lose: String?
 
-    @Option(name: [.customShort("o", allowingJoined: true), .long], help: "Output format.")
-    var output: ChangeOutputOptions.Format = .text
+    @OptionGroup var output: OutputFlag
 
     @OptionGroup var connection: APIConnectionOptions
 
@@ -71,32 +70,30 @@ struct PlanCommand: AsyncParsableCommand {
         }
     }
 
-    func run() async throws {
-        var passes = false
-        try await reportingErrors {
-            let items: [JSON] = try await manifests()
-            let list: JSON = ["apiVersion": "v1", "kind": "List", "items": .array(items)]
-            let api = try await APIConnection(connection)
-            // A chart may have objects in other namespaces than its release.
-            let enforces: Bool = connection.namespace != nil && helmRelease == nil
-            var query: [String: String] = ["enforceNamespace": String(enforces)]
-            (query["fieldManager"], query["helmRelease"]) = (fieldManager, helmRelease)
-            if delete { query["delete"] = "true" }
-            (query["namespace"], query["lose"]) = (api.namespace, lose)
-            query["drain"] = drain.isEmpty ? nil : drain.joined(separator: ",")
-            let report: JSON = try await api.call(
-                "POST", "/martlet/v1/plan", query, body: list.bytes())
-            // A server of release 0.3 would plan a plain apply instead.
-            if report["warnings"] == nil, delete || fieldManager != nil || helmRelease != nil {
-                throw CommandError("the server is too old for this kind of plan")
-            }
-            if strict, report["findings"] == nil {
-                throw CommandError("the server is too old for --strict: it reports no findings")
-            }
-            output.print(report) { Self.lines(report).map(ChangeText.printable) }
-            passes = report["settles"] == true && !(strict && report["findings"]?[0] != nil)
+    func perform() async throws {
+        let items: [JSON] = try await manifests()
+        let list: JSON = ["apiVersion": "v1", "kind": "List", "items": .array(items)]
+        let api = try await APIConnection(connection)
+        // A chart may have objects in other namespaces than its release.
+        let enforces: Bool = connection.namespace != nil && helmRelease == nil
+        var query: [String: String] = ["enforceNamespace": String(enforces)]
+        (query["fieldManager"], query["helmRelease"]) = (fieldManager, helmRelease)
+        if delete { query["delete"] = "true" }
+        (query["namespace"], query["lose"]) = (api.namespace, lose)
+        query["drain"] = drain.isEmpty ? nil : drain.joined(separator: ",")
+        let report: JSON = try await api.call(
+            "POST", "/martlet/v1/plan", query, body: list.bytes())
+        // A server of release 0.3 would plan a plain apply instead.
+        if report["warnings"] == nil, delete || fieldManager != nil || helmRelease != nil {
+            throw CommandError("the server is too old for this kind of plan")
         }
-        if !passes { throw ExitCode(1) }
+        if strict, report["findings"] == nil {
+            throw CommandError("the server is too old for --strict: it reports no findings")
+        }
+        output.print(report) { Self.lines(report).map(ChangeText.printable) }
+        if report["settles"] != true || strict && report["findings"]?[0] != nil {
+            throw ExitCode(1)
+        }
     }
 
     private func manifests() async throws -> [JSON] {

@@ -96,10 +96,7 @@ struct UndoCommand: ReportingCommand {
             output.print(preview) { lines(preview, tense: "will be ") }
             warnOfOldServer(preview)
             if dryRun || preview["items"] == [] { return }
-            guard agrees("Continue?") else {
-                throw CommandError(
-                    "not confirmed, so nothing was changed; --yes skips the question")
-            }
+            try requireConfirmation()
             let pods: [JSON] = preview["restarts"]?.elements ?? []
             let question: String = "Restart \(counted(pods.count, "pod")) too?"
             restarts = restart || (!pods.isEmpty && agrees(question)) ? pods : []
@@ -168,7 +165,7 @@ struct UndoCommand: ReportingCommand {
             eviction.set(pod["uid"], at: "deleteOptions", "preconditions", "uid")
             do {
                 _ = try await api.call("POST", path + "/eviction", body: eviction.bytes())
-                if output.output == .text { say("pod/\(name) evicted (namespace \(namespace))") }
+                if output.format.isText { say("pod/\(name) evicted (namespace \(namespace))") }
             } catch {
                 failures.append("pod/\(name) in \(namespace): \(error)")
             }

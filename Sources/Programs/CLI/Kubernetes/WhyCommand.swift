@@ -20,8 +20,7 @@ struct WhyCommand: ReportingCommand {
     @Flag(help: "Show all evidence, log lines, effects and candidates.")
     var verbose: Bool = false
 
-    @Option(name: [.customShort("o", allowingJoined: true), .long], help: "Output format.")
-    var output: ChangeOutputOptions.Format = .text
+    @OptionGroup var output: OutputFlag
 
     @OptionGroup var connection: APIConnectionOptions
 

@@ -4,9 +4,7 @@ import Supervisor
 
 /// The person at the terminal, who under sudo is not the user of this process.
 enum CallingUser {
-    private static var sudoID: uid_t? { Hints.sudoCaller }
-
-    static var isBehindSudo: Bool { sudoID != nil }
+    static var isBehindSudo: Bool { Hints.sudoCaller != nil }
 
     static func home(of uid: uid_t) -> String? {
         guard let entry = unsafe getpwuid(uid)?.pointee else { return nil }
@@ -14,7 +12,7 @@ enum CallingUser {
     }
 
     static func home() throws(CommandError) -> String {
-        if let uid: uid_t = sudoID {
+        if let uid: uid_t = Hints.sudoCaller {
             guard let home: String = home(of: uid) else { throw unknown(uid) }
             return home
         }
@@ -26,7 +24,7 @@ enum CallingUser {
 
     /// Gives up what sudo gave, for good, so that files are read and written as the user's own.
     static func become() throws(CommandError) {
-        guard let uid: uid_t = sudoID else { return }
+        guard let uid: uid_t = Hints.sudoCaller else { return }
         guard let entry = unsafe getpwuid(uid)?.pointee else { throw unknown(uid) }
         guard unsafe initgroups(entry.pw_name, entry.pw_gid) == 0,
             unsafe setgid(entry.pw_gid) == 0, setuid(uid) == 0

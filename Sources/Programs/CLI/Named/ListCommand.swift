@@ -10,7 +10,7 @@ struct ListCommand: ReportingCommand {
         commandName: "list", abstract: "List the named clusters, and all others that run.",
         discussion: "Each user has their own. Those started with sudo are root's.")
 
-    @OptionGroup var output: ListingOutput
+    @OptionGroup var output: OutputFlag
 
     func perform() async throws {
         let named = try NamedCluster.all()

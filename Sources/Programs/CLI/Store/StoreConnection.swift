@@ -92,13 +92,12 @@ struct StoreConnection {
     private static func otherServers(
         _ directory: DataDirectory?
     ) throws(CommandError) -> [GRPCChannel.Endpoint] {
-        guard let directory, let own = try directory.load().joined?.identity,
-            try directory.load().layout.externalStore == nil
+        guard let hostFiles: StoredHost = directory?.load(),
+            let own = try hostFiles.joined?.identity,
+            try hostFiles.layout.externalStore == nil
         else { return [] }
-        return try KnownServers(directory.load()).all.filter {
-            !$0.name.isEmpty && $0.name != own.name
-        }
-        .map { GRPCChannel.Endpoint(host: $0.host, port: Int(own.storePort)) }
+        return try KnownServers(hostFiles).all.filter { !$0.name.isEmpty && $0.name != own.name }
+            .map { GRPCChannel.Endpoint(host: $0.host, port: Int(own.storePort)) }
     }
 
     private static func external(

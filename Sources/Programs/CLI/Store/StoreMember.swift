@@ -135,9 +135,10 @@ struct StoreTransferLeader: StoreClientCommand {
     func perform(on connection: StoreConnection) async throws {
         var target = "0"
         if let member { target = String(try await connection.member(member).id, radix: 16) }
-        let leader = try await connection.ask(
-            AdminService.transferLeadershipPath, Bytes(target.utf8))
-        let name = try await connection.member(leader).name
+        let leader: Bytes = try await connection.channel
+            .call(AdminService.transferLeadershipPath, Bytes(target.utf8), seconds: 60)
+            .mapError { CommandError($0.message) }.get()
+        let name = try await connection.member(String(decoding: leader, as: UTF8.self)).name
         print("\(name) leads")
     }
 }
@@ -182,13 +183,6 @@ extension StoreConnection {
             try? await Task.sleep(for: .milliseconds(200))
         } while .now < end
         return false
-    }
-
-    func ask(_ path: String, _ request: Bytes) async throws(CommandError) -> String {
-        switch await channel.call(path, request, seconds: 60) {
-        case .success(let answer): return String(decoding: answer, as: UTF8.self)
-        case .failure(let status): throw CommandError(status.message)
-        }
     }
 
     /// The member of this name, number or id.

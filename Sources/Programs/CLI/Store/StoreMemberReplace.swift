@@ -69,8 +69,11 @@ struct StoreMemberReplace: ReportingCommand {
             // Who waits for an id knows of no members.
             guard !status.members.isEmpty, found?.id != status.memberID else { continue }
             let name = found?.knownName ?? reference.name
-            switch await replace(name, through: channel) {
-            case .success(let id): return .success((name, id))
+            let request: MemberRequest = .replace(name: name)
+            switch await channel.callExplained(
+                AdminService.changeMembersPath, request.encoded(), seconds: 60)
+            {
+            case .success(let id): return .success((name, String(decoding: id, as: UTF8.self)))
             case .failure(let status):
                 reasons.append("\(endpoint.address): \(status.message)")
                 guard status.code == .unavailable || status.code == .deadlineExceeded else {
@@ -80,13 +83,5 @@ struct StoreMemberReplace: ReportingCommand {
         }
         if reasons.isEmpty { reasons = ["no other replica answers"] }
         return .failure(GRPCStatus(.unavailable, reasons.joined(separator: "; ")))
-    }
-
-    private func replace(
-        _ name: String, through channel: GRPCChannel
-    ) async -> Result<String, GRPCStatus> {
-        await channel.callExplained(
-            AdminService.changeMembersPath, MemberRequest.replace(name: name).encoded(), seconds: 60
-        ).map { String(decoding: $0, as: UTF8.self) }
     }
 }

@@ -13,7 +13,7 @@ struct StoreStatusCommand: ReportingCommand {
             """)
 
     @OptionGroup var connection: StoreConnectionOptions
-    @OptionGroup var output: ListingOutput
+    @OptionGroup var output: OutputFlag
 
     func perform() async throws {
         let overview: StoreOverview = try await StoreConnection(connection).overview()

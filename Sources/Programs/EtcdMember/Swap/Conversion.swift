@@ -218,17 +218,9 @@ struct Conversion {
 
     private func layout(_ members: [ReplicaMember], isBootstrapped: Bool) -> ClusterLayout {
         var layout = ClusterLayout(
-            clusterID: survey.clusterID, replicas: [], nodes: [], isStoreOnly: true,
-            isPlaintext: !member.options.listenPeer.isSecure, isBootstrapped: isBootstrapped)
-        layout.isRestored = true
-        for member in members.sorted(by: { $0.name < $1.name }) {
-            var replica = ClusterLayout.Replica(
-                number: layout.replicas.count + 1, memberID: member.id, host: member.peerHost,
-                storePort: 0, apiPort: 0)
-            (replica.name, replica.peerPort) = (member.name, member.peerPort)
-            replica.clientURLs = member.clientURLs
-            layout.replicas.append(replica)
-        }
+            restoring: members.sorted { $0.name < $1.name }, clusterID: survey.clusterID,
+            isPlaintext: !member.options.listenPeer.isSecure)
+        layout.isBootstrapped = isBootstrapped
         return layout
     }
 }

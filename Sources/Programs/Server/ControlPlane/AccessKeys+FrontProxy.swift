@@ -16,9 +16,8 @@ extension AccessKeys {
         var proxy = FrontProxy(authorityPEM: pair.certificatePEM, clientAuthorityPEM: users) {
             let now: WallTime = .now()
             if let known = issued.withLock({ $0 }), now < known.renewal { return known.certificate }
-            let leaf: CertificatePair = try authority.issue(
-                CertificateRequest(commonName: FrontProxy.clientName, isClient: true), now: now)
-            let certificate = TLSCertificate(chainPEM: leaf.certificatePEM, keyPEM: leaf.keyPEM)
+            let certificate: TLSCertificate = try authority.clientCertificate(
+                for: FrontProxy.clientName)
             issued.withLock { $0 = (certificate, now.adding(seconds: 86_400)) }
             return certificate
         }

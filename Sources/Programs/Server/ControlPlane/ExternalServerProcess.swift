@@ -38,10 +38,8 @@ package struct ExternalServerProcess {
             endpoints: Array(endpoints[first...] + endpoints[..<first]), tls: tls, group: group)
         let store = RemoteStore(
             channel: channel, patienceMilliseconds: Self.patienceMilliseconds)
-        let wait = ExternalStoreWait(
-            external: external, endpoints: endpoints, tls: tls, group: group)
         var port: HTTPServer?
-        if await waitForStore(store, wait, stop) {
+        if await waitForStore(store, members: endpoints, tls, group, until: stop) {
             let settings = try await ServerSettings(
                 hostFiles, store: store, kubernetes, log: log, link: link)
             let plane = try await ControlPlane(
@@ -53,9 +51,9 @@ package struct ExternalServerProcess {
             HugeCodePages.request()
             // The end of this scope cancels it.
             async let _: Void = FreeMemory.keepReturning()
-            let compaction = CompactionService(
-                store: store, intervalSeconds: compactionSeconds, log: log)
-            async let compacting: Void = stop.run(compaction.run)
+            async let compacting: Void = stop.run { [compactionSeconds, log] in
+                await CompactionService.run(on: store, intervalSeconds: compactionSeconds, log: log)
+            }
             await plane.runPlugins(group, isOnEtcd: true, until: stop)
             await compacting
         }
@@ -67,18 +65,19 @@ package struct ExternalServerProcess {
 
     /// False if the process is to stop first.
     private func waitForStore(
-        _ store: RemoteStore, _ wait: ExternalStoreWait, _ stop: StopLatch
+        _ store: RemoteStore, members: [GRPCChannel.Endpoint], _ tls: TLSClientOptions?,
+        _ group: any EventLoopGroup, until stop: StopLatch
     ) async -> Bool {
         var told = ""
         while !stop.isRaised {
-            let look = await wait.look(store)
-            if let version = look.version {
+            let (version, troubles) = await look(at: store, members: members, tls, group)
+            if let version {
                 store.use(version)
                 log.info("the state is in etcd \(version) at \(external.text)")
-                for trouble in look.troubles { log.warning(trouble) }
+                for trouble in troubles { log.warning(trouble) }
                 return true
             }
-            let reason = "for etcd at \(external.text): " + look.troubles.joined(separator: "; ")
+            let reason = "for etcd at \(external.text): " + troubles.joined(separator: "; ")
             if reason != told {
                 log.warning("waits \(reason)")
                 link?.send(.waiting(reason))
@@ -87,6 +86,35 @@ package struct ExternalServerProcess {
             try? await Task.sleep(for: .milliseconds(500))
         }
         return false
+    }
+
+    /// Finds out whether etcd is there: asks each of its members, and then for a quorum.
+    ///
+    /// - Returns: the oldest version among the members that answered, or nil while the cluster
+    ///   cannot serve; and the members that did not answer, with the reason.
+    private func look(
+        at store: RemoteStore, members: [GRPCChannel.Endpoint], _ tls: TLSClientOptions?,
+        _ group: any EventLoopGroup
+    ) async -> (version: ServerVersion?, troubles: [String]) {
+        var versions: [ServerVersion] = []
+        var troubles: [String] = []
+        for (endpoint, url) in zip(members, external.endpoints) {
+            let channel = GRPCChannel(endpoints: [endpoint], tls: tls, group: group)
+            defer { channel.close() }
+            let member = RemoteStore(channel: channel, timeoutMilliseconds: 3_000)
+            do throws(StoreError) {
+                versions.append(try await member.version())
+            } catch {
+                troubles.append("\(url): \(error.message)")
+            }
+        }
+        guard let oldest = versions.min() else { return (nil, troubles) }
+        do throws(StoreError) {
+            _ = try await store.range(RangeRequest(.key(CompactionRound.key)))
+            return (oldest, troubles)
+        } catch {
+            return (nil, troubles + [error.message])
+        }
     }
 
     package init(
@@ -99,46 +127,5 @@ package struct ExternalServerProcess {
         self.compactionSeconds = compactionSeconds
         self.link = link
         self.kubernetes = kubernetes
-    }
-}
-
-/// Finds out whether an etcd cluster is there: asks each of its members, and then for a quorum.
-struct ExternalStoreWait {
-    private static let timeoutMilliseconds: Int64 = 3_000
-
-    struct Look {
-        /// The oldest of the members that answered; nil while the cluster cannot serve.
-        var version: ServerVersion?
-        /// Members that did not answer, and why.
-        var troubles: [String] = []
-    }
-
-    let external: ExternalStore
-    let endpoints: [GRPCChannel.Endpoint]
-    let tls: TLSClientOptions?
-    let group: any EventLoopGroup
-
-    func look(_ store: RemoteStore) async -> Look {
-        var look = Look()
-        var versions: [ServerVersion] = []
-        for (endpoint, url) in zip(endpoints, external.endpoints) {
-            let channel = GRPCChannel(endpoints: [endpoint], tls: tls, group: group)
-            defer { channel.close() }
-            let member = RemoteStore(
-                channel: channel, timeoutMilliseconds: Self.timeoutMilliseconds)
-            do throws(StoreError) {
-                versions.append(try await member.version())
-            } catch {
-                look.troubles.append("\(url): \(error.message)")
-            }
-        }
-        guard let oldest = versions.min() else { return look }
-        do throws(StoreError) {
-            _ = try await store.range(RangeRequest(.key(CompactionRound.key)))
-            look.version = oldest
-        } catch {
-            look.troubles.append(error.message)
-        }
-        return look
     }
 }

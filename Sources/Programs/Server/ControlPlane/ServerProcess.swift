@@ -36,6 +36,7 @@ package struct ServerProcess {
     /// Of all ports together.
     let budget = MemoryBudget(limitBytes: MemoryLimit.budgetBytes)
     let uploads: ClaimPool = ClaimPool(limitBytes: MemoryLimit.uploadBytes)
+    private var replicaPath: String { directory.replicaPath(replica.number) }
 
     /// Runs until `stop` ends; then everything is synced and closed.
     package func run(until stop: StopLatch) async throws {
@@ -44,8 +45,7 @@ package struct ServerProcess {
         let group = MultiThreadedEventLoopGroup(numberOfThreads: ProcessLimits.eventLoops)
         let (running, early) = try await startReplica(try configuration(group), until: stop)
         let store = LocalStore(running)
-        let admin: ReplicaAdmin = ReplicaAdmin(
-            running, folder: directory.replicaPath(replica.number) + "/snapshots")
+        let admin = ReplicaAdmin(running, folder: replicaPath + "/snapshots")
         let settings: ServerSettings? =
             layout.isStoreOnly
             ? nil
@@ -118,8 +118,7 @@ package struct ServerProcess {
         let store = LocalStore(running)
         var ports: [HTTPServer] = []
         if !options.metricsPorts.isEmpty {
-            let admin = ReplicaAdmin(
-                running, folder: directory.replicaPath(replica.number) + "/snapshots")
+            let admin = ReplicaAdmin(running, folder: replicaPath + "/snapshots")
             ports = try await startStorePorts(store, running, admin, nil, early, group)
         }
         watchDirectory(stop)
@@ -144,7 +143,7 @@ package struct ServerProcess {
         _ group: any EventLoopGroup
     ) throws(CommandError) -> ReplicaConfiguration {
         var configuration = ReplicaConfiguration(
-            directory: directory.replicaPath(replica.number), clusterID: layout.clusterID,
+            directory: replicaPath, clusterID: layout.clusterID,
             name: replica.name, members: layout.members, tls: try peerTLS(), group: group,
             seed: UInt64(getpid()) ^ replica.memberID)
         configuration.isNewCluster = !layout.isBootstrapped
@@ -333,19 +332,21 @@ package struct ServerProcess {
         let hasJoined: Bool = (try? hostFiles.joined?.server != nil) ?? true
         snapshots.mayHavePredecessor = layout.isRestored || hasJoined
         let schedule = SnapshotSchedule(
-            snapshots, running, logPath: directory.replicaPath(replica.number) + "/log", log: log,
-            link: link)
-        let compaction = options.compaction.map { AutoCompactionService($0, store, log) }
+            snapshots, running, logPath: replicaPath + "/log", log: log, link: link)
         let (settings, flag) = (plane?.settings, options.kubernetes.historyRetentionSeconds)
         let retention = RetentionService(
             seconds: { settings?.historySeconds ?? flag ?? 0 },
-            store: store, directory: directory.replicaPath(replica.number), log: log)
+            store: store, directory: replicaPath, log: log)
         await withTaskGroup(of: Void.self) { tasks in
             if let plane {
                 tasks.addTask { await plane.runPlugins(group, isOnEtcd: false, until: stop) }
             }
             tasks.addTask { await stop.run(retention.run) }
-            if let compaction { tasks.addTask { await stop.run(compaction.run) } }
+            if let compaction: AutoCompaction = options.compaction {
+                tasks.addTask { [log] in
+                    await stop.run { await compaction.run(on: store, log: log) }
+                }
+            }
             if let backups { tasks.addTask { await stop.run(backups.run) } }
             // The last entries are archived at the stop, but nobody waits for a large snapshot.
             tasks.addTask { await stop.run(grace: .seconds(2), schedule.run) }
@@ -356,7 +357,7 @@ package struct ServerProcess {
     /// its files have no name any more. The process ends and comes back as a replica that lost
     /// its directory.
     private func watchDirectory(_ stop: StopLatch) {
-        let path = directory.replicaPath(replica.number)
+        let path = replicaPath
         let (log, link) = (log, link)
         let first = Files.identity(path)
         Task(executorPreference: Pulse.polls) {

@@ -6,8 +6,6 @@ import Host
 package import HostFiles
 import Housekeeping
 package import Logging
-import NIOCore
-import NIOPosix
 import PluginParameters
 import RBAC
 import Reconciling
@@ -48,9 +46,7 @@ package struct TestServerProcess: Sendable {
             clientAuthorityPEM: try clientAuthorityPath.map(CertificateFiles.authority),
             clientCertificates: clientAuthorityPath == nil ? .none : .optional)
         let options: APIServer.Options = try serverOptions(log, stop)
-        let group: any EventLoopGroup = MultiThreadedEventLoopGroup.singleton
-        let channel = GRPCChannel(
-            endpoints: try store.addresses(), tls: try store.tls(), group: group)
+        let channel: GRPCChannel = try store.channel()
         defer { channel.close() }
         let remote = RemoteStore(channel: channel, patienceMilliseconds: 5_000)
         let server = APIServer(store: remote, options: options)
@@ -125,7 +121,7 @@ package struct TestServerProcess: Sendable {
         await withTaskGroup(of: Void.self) { tasks in
             tasks.addTask { await server.followConfiguration() }
             tasks.addTask {
-                await CompactionService(store: remote, intervalSeconds: 300, log: log).run()
+                await CompactionService.run(on: remote, intervalSeconds: 300, log: log)
             }
             guard let nodeCount else {
                 tasks.addTask { await DefinitionService(store: remote, controllers).run() }

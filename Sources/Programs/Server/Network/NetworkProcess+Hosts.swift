@@ -104,18 +104,20 @@ extension NetworkProcess {
     }
 
     /// Every host serves the ingress. Only servers are published, which keeps the status short.
-    func joinedIngressOptions(_ settings: NetworkSettings) -> IngressOptions? {
-        guard let identity = joined?.identity else { return nil }
-        let ports: (plain: Int?, tls: Int?) = kubernetes.ingressPorts(isJoined: true)
+    func ingressOptions(_ settings: NetworkSettings) -> IngressOptions {
+        let ports: (plain: Int?, tls: Int?) = kubernetes.ingressPorts(isJoined: joined != nil)
+        let loopback: String = ClusterLayout.Replica.loopback
+        let listened: [String] = joined == nil ? [loopback, "::1"] : ["0.0.0.0", "::"]
         let own: [IPAddress?] = [
-            joined?.externalAddress ?? identity.address,
+            joined?.externalAddress ?? joined?.identity.address,
             joined?.externalIPv6Address ?? joined?.ipv6Address,
         ]
+        let published: [String] = joined == nil ? [loopback] : own.compactMap { $0?.description }
         return IngressOptions(
-            listenAddresses: settings.ipv6 == nil ? ["0.0.0.0"] : ["0.0.0.0", "::"],
+            listenAddresses: settings.ipv6 == nil ? [listened[0]] : listened,
             port: ports.plain, tlsPort: ports.tls,
-            statusAddresses: identity.role == .server ? own.compactMap { $0?.description } : [],
-            hostName: identity.name)
+            statusAddresses: joined?.identity.role == .agent ? [] : published,
+            hostName: joined?.identity.name ?? hostName())
     }
 
     /// Routes to the other hosts until the task is cancelled.

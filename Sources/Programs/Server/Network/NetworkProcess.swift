@@ -192,11 +192,10 @@ package struct NetworkProcess: Sendable {
     /// One whose supervisor was killed may still be removing its rules.
     private func waitForPredecessor() async throws -> DirectoryLock {
         let path: String = Self.lockPath(in: directory)
-        for _ in 0..<100 {
-            if let lock = try? DirectoryLock(path: path) { return lock }
-            try await Task.sleep(for: .milliseconds(50))
+        let lock: DirectoryLock? = try? await onThread {
+            try DirectoryLock(path: path, waitingMilliseconds: 5_000)
         }
-        return try DirectoryLock(path: path)
+        return try lock ?? DirectoryLock(path: path)
     }
 
     private func startIngress(
@@ -205,15 +204,10 @@ package struct NetworkProcess: Sendable {
     ) async -> IngressPlugin? {
         guard kubernetes.isEnabled(.ingress) else { return nil }
         let host: String = joined?.identity.address.description ?? ClusterLayout.Replica.loopback
-        let ports: (plain: Int?, tls: Int?) = kubernetes.ingressPorts(isJoined: false)
-        let local = IngressOptions(
-            listenAddresses: settings.ipv6 == nil ? [host] : [host, "::1"],
-            port: ports.plain, tlsPort: ports.tls,
-            statusAddresses: [host], hostName: hostName())
         let recorder: RequestRecorder? =
             kubernetes.logsIngressRequests || (kubernetes.proxyMetricsPort ?? 0) > 0
             ? RequestRecorder(accessLog: kubernetes.logsIngressRequests ? log : nil) : nil
-        var options: IngressOptions = joinedIngressOptions(settings) ?? local
+        var options: IngressOptions = ingressOptions(settings)
         options.joinedAddress = joined == nil ? nil : host
         options.hasLocalPool = joined == nil && kubernetes.isEnabled(.controllers)
         options.datagramAddresses = joined.map {
@@ -286,10 +280,7 @@ package struct NetworkProcess: Sendable {
     }
 
     func clientTLS() throws(CommandError) -> TLSClientOptions {
-        let base: String = "\(directory.pkiPath)/\(Self.name)"
-        var tls = TLSClientOptions(
-            authorityPEM: try CertificateFiles.authority(directory.pkiPath + "/api-ca.crt"),
-            certificate: try CertificateFiles.shown(certificate: base + ".crt", key: base + ".key"))
+        var tls: TLSClientOptions = try directory.nodeTLS(Self.name)
         tls.isFromNode = true
         return tls
     }

@@ -2,6 +2,7 @@ import APIServer
 import Basics
 import Configuration
 import Controllers
+import Credentials
 import EtcdAPI
 import Glibc
 import HTTP
@@ -93,14 +94,7 @@ struct PluginSupervisor: Sendable {
         request.keysOnly = true
         let found: RangeResponse = try await store.range(request)
         guard found.keyValues.isEmpty else { return }
-        let watch: any WatchStream = store.watch(
-            WatchRequest(definitions, startRevision: found.revision + 1))
-        defer { watch.cancel() }
-        try await withTaskCancellationHandler {
-            while try await watch.next().events.isEmpty {}
-        } onCancel: {
-            watch.cancel()
-        }
+        try await store.waitForChange(in: definitions, after: found.revision)
     }
 
     private func serveChild() async throws {
@@ -130,27 +124,25 @@ struct PluginSupervisor: Sendable {
         arguments += ["--socket-folder", socket.folder]
         let folder: String =
             directory.pluginsPath(replica) + (userPlugin.map { "-\($0 + 1)" } ?? "")
-        if let userProgram {
-            arguments = [userProgram, "--socket-folder", socket.folder, "--crash-dir", folder]
-            do {
+        var variables: [String] = (userProgram == nil ? AllocatorProfile.compact : .standard)
+            .variables
+        do {
+            if let userProgram {
+                arguments = [userProgram, "--socket-folder", socket.folder, "--crash-dir", folder]
                 arguments += ["--service-cidr", try hostFiles.network.serviceCIDR]
-            } catch {
-                return "cannot start: \(error)"
+            } else {
+                var specification = HostSpecification(directory: directory)
+                specification.kubernetes = kubernetes
+                variables.append(try specification.handOver())
             }
+        } catch {
+            return "cannot start: \(error)"
         }
         if isOnEtcd { arguments.append("--on-etcd") }
-        let allocator: AllocatorProfile = userProgram == nil ? .compact : .standard
         var launch = ChildLaunch(arguments)
         // This is the server's own program even after an upgrade has replaced the file.
         launch.program = userProgram ?? "/proc/self/exe"
-        launch.variables = allocator.variables
-        if userProgram == nil {
-            var specification = HostSpecification(directory: directory)
-            specification.kubernetes = kubernetes
-            do { launch.variables.append(try specification.handOver()) } catch {
-                return "cannot start: \(error)"
-            }
-        }
+        launch.variables = variables
         launch.fourthDescriptor = childLink
         let pid: pid_t
         do { pid = try launch.start(output: STDERR_FILENO) } catch {

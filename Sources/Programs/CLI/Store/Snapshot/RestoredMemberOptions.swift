@@ -2,6 +2,7 @@ import ArgumentParser
 import EtcdMember
 import Host
 import HostFiles
+import ReplicaCore
 
 /// etcd's flags of `snapshot restore`, for the data directory of one member.
 struct RestoredMemberOptions: ParsableArguments {
@@ -35,17 +36,13 @@ struct RestoredMemberOptions: ParsableArguments {
         } catch {
             throw CommandError("\(error)")
         }
-        var layout = ClusterLayout(
-            clusterID: options.clusterID, replicas: [], nodes: [], isStoreOnly: true,
-            isPlaintext: !options.members.contains(where: \.peerURL.isSecure), isBootstrapped: true)
-        layout.isRestored = true
-        for member in options.members {
-            var replica = ClusterLayout.Replica(
-                number: layout.replicas.count + 1, memberID: member.id,
-                host: member.peerURL.host, storePort: 0, apiPort: 0)
-            (replica.name, replica.peerPort) = (member.name, member.peerURL.port)
-            layout.replicas.append(replica)
+        let members: [ReplicaMember] = options.members.map {
+            ReplicaMember(
+                id: $0.id, name: $0.name, peerHost: $0.peerURL.host, peerPort: $0.peerURL.port)
         }
+        let layout = ClusterLayout(
+            restoring: members, clusterID: options.clusterID,
+            isPlaintext: !options.members.contains(where: \.peerURL.isSecure))
         let position: Int = options.members.firstIndex { $0.name == options.name } ?? 0
         return (layout, layout.replicas[position])
     }

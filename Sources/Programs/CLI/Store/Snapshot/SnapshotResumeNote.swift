@@ -11,15 +11,11 @@ struct SnapshotResumeNote: Equatable {
     /// Of the whole snapshot.
     var bytes: UInt64
     /// No quorum confirmed the snapshot.
-    var isCopy: Bool = false
+    var isCopy: Bool
+}
 
+extension SnapshotResumeNote {
     static func path(of part: String) -> String { part + ".from" }
-
-    init(endpoint: GRPCChannel.Endpoint, token: UInt64, bytes: UInt64) {
-        self.endpoint = endpoint
-        self.token = token
-        self.bytes = bytes
-    }
 
     /// nil where there is none, or another file.
     init?(beside part: String) {
@@ -30,8 +26,7 @@ struct SnapshotResumeNote: Equatable {
         else { return nil }
         self.init(
             endpoint: GRPCChannel.Endpoint(host: String(words[0]), port: port), token: token,
-            bytes: bytes)
-        isCopy = words.last == "copy"
+            bytes: bytes, isCopy: words.last == "copy")
     }
 
     func write(beside part: String) throws(CommandError) {

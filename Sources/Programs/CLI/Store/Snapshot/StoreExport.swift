@@ -25,25 +25,18 @@ struct StoreExport: ReportingCommand {
 
     func perform() async throws {
         let connection = try await StoreConnection(connection)
-        if Files.isDirectory(file) { throw CommandError("\(file) is a folder") }
-        let part = file + ".part"
-        let descriptor = unsafe open(part, O_RDWR | O_CREAT | O_TRUNC | O_CLOEXEC, 0o600)
-        guard descriptor >= 0 else { throw Files.failure("cannot write", part) }
-        defer { close(descriptor) }
+        let part = try DownloadFile(partOf: file)
+        defer { part.close() }
         do {
-            let done = try await download(connection, descriptor)
-            do throws(EtcdDatabaseError) { try EtcdDatabase.checkHash(part) } catch {
+            let done = try await download(connection, into: part)
+            do throws(EtcdDatabaseError) { try EtcdDatabase.checkHash(part.path) } catch {
                 throw CommandError("what came is not whole: \(error)")
             }
-            guard fsync(descriptor) == 0 else { throw Files.failure("cannot sync", part) }
-            guard unsafe rename(part, file) == 0 else {
-                throw Files.failure("cannot write", file)
-            }
-            try Files.syncFolder(of: file)
+            try part.finish(as: file)
             print("exported revision \(done.revision), \(byteText(done.bytes)) to \(file)")
             if let source = done.copySource { warnOfCopy(file, from: source) }
         } catch {
-            unsafe unlink(part)
+            unsafe unlink(part.path)
             throw error
         }
     }
@@ -51,19 +44,17 @@ struct StoreExport: ReportingCommand {
     /// Asks one replica after the other for a current snapshot and, if all are unavailable, for its
     /// copy.
     private func download(
-        _ connection: StoreConnection, _ descriptor: Int32
+        _ connection: StoreConnection, into part: DownloadFile
     ) async throws(CommandError) -> DatabaseDownload.Done {
         var reasons: [String] = []
         var hasMetService: Bool = false
         for takesCopy in [false, true] where !hasMetService {
             let all: [GRPCChannel.Endpoint] = connection.allEndpoints
             for endpoint in takesCopy ? await connection.newestFirst(all) : all {
-                guard ftruncate(descriptor, 0) == 0, lseek(descriptor, 0, SEEK_SET) == 0 else {
-                    throw Files.failure("cannot write", file + ".part")
-                }
+                try part.clear()
                 let channel = connection.channel(to: endpoint)
                 defer { channel.close() }
-                switch await DatabaseDownload.run(channel, descriptor, takesCopy: takesCopy) {
+                switch await DatabaseDownload.run(channel, part, takesCopy: takesCopy) {
                 case .success(var done):
                     // etcd gives its copy unasked.
                     let hasNoLeader: Bool = await connection.status(of: endpoint)?.leaderID == 0
@@ -91,7 +82,7 @@ final class DatabaseDownload: GRPCClientReceiver, @unchecked Sendable {
         var copySource: GRPCChannel.Endpoint?
     }
 
-    private let descriptor: Int32
+    private let file: DownloadFile
     private let ended: @Sendable (Result<Done, GRPCStatus>) -> Void
     private var done = Done()
     private var failure: String?
@@ -100,17 +91,17 @@ final class DatabaseDownload: GRPCClientReceiver, @unchecked Sendable {
     private let stream = Locked<GRPCClientStream?>(nil)
 
     private init(
-        _ descriptor: Int32, _ ended: @escaping @Sendable (Result<Done, GRPCStatus>) -> Void
+        _ file: DownloadFile, _ ended: @escaping @Sendable (Result<Done, GRPCStatus>) -> Void
     ) {
-        self.descriptor = descriptor
+        self.file = file
         self.ended = ended
     }
 
     static func run(
-        _ channel: GRPCChannel, _ descriptor: Int32, takesCopy: Bool
+        _ channel: GRPCChannel, _ file: DownloadFile, takesCopy: Bool
     ) async -> Result<Done, GRPCStatus> {
         await withCheckedContinuation { continuation in
-            let download = DatabaseDownload(descriptor) { continuation.resume(returning: $0) }
+            let download = DatabaseDownload(file) { continuation.resume(returning: $0) }
             let stream = channel.stream(
                 "/etcdserverpb.Maintenance/Snapshot", receiver: download,
                 headers: takesCopy ? [:] : [AdminService.needsQuorumHeader: "true"])
@@ -125,7 +116,7 @@ final class DatabaseDownload: GRPCClientReceiver, @unchecked Sendable {
         guard failure == nil else { return }
         do {
             let piece = try SnapshotResponse(protobuf: message)
-            try write(piece.blob)
+            try file.write(piece.blob, at: done.bytes)
             done.revision = piece.header.revision
             done.bytes += UInt64(piece.blob.count)
             progress.update(done: done.bytes, of: done.bytes + piece.remainingBytes)
@@ -145,18 +136,6 @@ final class DatabaseDownload: GRPCClientReceiver, @unchecked Sendable {
             ended(.success(done))
         } else {
             ended(.failure(status))
-        }
-    }
-
-    private func write(_ bytes: Bytes) throws(CommandError) {
-        var written = 0
-        while written < bytes.count {
-            let count = unsafe bytes.withUnsafeBytes { raw in
-                unsafe Glibc.write(
-                    descriptor, raw.baseAddress?.advanced(by: written), raw.count - written)
-            }
-            guard count > 0 else { throw Files.failure("cannot write", "the file") }
-            written += count
         }
     }
 }

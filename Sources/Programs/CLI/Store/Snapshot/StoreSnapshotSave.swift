@@ -25,21 +25,14 @@ struct StoreSnapshotSave: ReportingCommand {
 
     func perform() async throws {
         let connection = try await StoreConnection(connection)
-        if Files.isDirectory(file) { throw CommandError("\(file) is a folder") }
-        let part = file + ".part"
-        let descriptor = unsafe open(part, O_RDWR | O_CREAT | O_CLOEXEC, 0o600)
-        guard descriptor >= 0 else { throw Files.failure("cannot write", part) }
-        defer { close(descriptor) }
+        let part = try DownloadFile(partOf: file)
+        defer { part.close() }
         do {
-            var download = SnapshotDownload(connection, descriptor: descriptor, path: part)
+            var download = SnapshotDownload(connection, into: part)
             try await download.run()
-            let status = try snapshotStatus(part)
-            SnapshotResumeNote.remove(beside: part)
-            guard fsync(descriptor) == 0 else { throw Files.failure("cannot sync", part) }
-            guard unsafe rename(part, file) == 0 else {
-                throw Files.failure("cannot write", file)
-            }
-            try Files.syncFolder(of: file)
+            let status = try snapshotStatus(part.path)
+            SnapshotResumeNote.remove(beside: part.path)
+            try part.finish(as: file)
             print(
                 "saved revision \(status.header.revision), \(status.header.keys) keys,"
                     + " \(byteText(status.bytes)) to \(file)")
@@ -47,8 +40,8 @@ struct StoreSnapshotSave: ReportingCommand {
         } catch let error as SnapshotDownload.Interrupted {
             throw CommandError(error.description)
         } catch {
-            unsafe unlink(part)
-            SnapshotResumeNote.remove(beside: part)
+            unsafe unlink(part.path)
+            SnapshotResumeNote.remove(beside: part.path)
             throw error
         }
     }
@@ -61,8 +54,7 @@ struct SnapshotDownload {
     private static let pauseMilliseconds = 250
 
     private let connection: StoreConnection
-    private let descriptor: Int32
-    private let path: String
+    private let file: DownloadFile
     private var progress = ProgressBar()
     /// The replicas to ask, in this order.
     var endpoints: [GRPCChannel.Endpoint]
@@ -71,10 +63,9 @@ struct SnapshotDownload {
     /// Whether a replica has begun a snapshot, or refused one although it was available.
     private var hasMetService: Bool = false
 
-    init(_ connection: StoreConnection, descriptor: Int32, path: String) {
+    init(_ connection: StoreConnection, into file: DownloadFile) {
         self.connection = connection
-        self.descriptor = descriptor
-        self.path = path
+        self.file = file
         endpoints = connection.allEndpoints
     }
 
@@ -95,13 +86,13 @@ struct SnapshotDownload {
             if try await download(from: endpoint, isCopy: true, &reasons) { return }
         }
         let text = "no replica gave a snapshot: \(reasons.joined(separator: "; "))"
-        guard received > 0, SnapshotResumeNote(beside: path) != nil else {
+        guard file.bytes > 0, SnapshotResumeNote(beside: file.path) != nil else {
             throw CommandError(text)
         }
         throw Interrupted(
             reasons: text,
             description: text
-                + "; for ten minutes the same command goes on at \(byteText(received))")
+                + "; for ten minutes the same command goes on at \(byteText(file.bytes))")
     }
 
     /// False, with one more reason unless it is there already, if this replica gave no snapshot.
@@ -112,14 +103,11 @@ struct SnapshotDownload {
         defer { channel.close() }
         progress.say("\(endpoint.address) makes a snapshot ...")
         var reason: String = "\(endpoint.address): "
-        switch await open(channel, isCopy: isCopy) {
-        case .success(let opened):
+        switch await open(channel, to: endpoint, isCopy: isCopy) {
+        case .success(let note):
             hasMetService = true
-            var note = SnapshotResumeNote(
-                endpoint: endpoint, token: opened.token, bytes: opened.bytes)
-            note.isCopy = isCopy
-            try note.write(beside: path)
-            guard ftruncate(descriptor, 0) == 0 else { throw Files.failure("cannot write", path) }
+            try note.write(beside: file.path)
+            try file.clear()
             guard let failure = try await read(note, from: 0, channel) else { return true }
             reason += failure
         case .failure(let status):
@@ -132,34 +120,30 @@ struct SnapshotDownload {
 
     /// Goes on with what an earlier process left; false if there is nothing, or nobody who has it.
     private mutating func goOn(_ reasons: inout [String]) async throws(CommandError) -> Bool {
-        let received = received
-        guard let note = SnapshotResumeNote(beside: path), received > 0, received <= note.bytes,
+        let received: UInt64 = file.bytes
+        guard let note = SnapshotResumeNote(beside: file.path), received > 0,
+            received <= note.bytes,
             connection.allEndpoints.contains(note.endpoint)
         else { return false }
         let channel = connection.channel(to: note.endpoint)
         defer { channel.close() }
         progress.say("goes on at \(byteText(received)) ...")
         guard let reason = try await read(note, from: received, channel) else { return true }
-        reasons.append("\(note.endpoint.host):\(note.endpoint.port): \(reason)")
+        reasons.append("\(note.endpoint.address): \(reason)")
         return false
     }
 
-    /// Bytes that the file has.
-    private var received: UInt64 { UInt64(max(0, lseek(descriptor, 0, SEEK_END))) }
-
-    private struct Opened {
-        var token: UInt64
-        var bytes: UInt64
-    }
-
-    private func open(_ channel: GRPCChannel, isCopy: Bool) async -> Result<Opened, GRPCStatus> {
+    private func open(_ channel: GRPCChannel, to endpoint: GRPCChannel.Endpoint, isCopy: Bool) async
+        -> Result<SnapshotResumeNote, GRPCStatus>
+    {
         let method: String = isCopy ? AdminService.openCopyPath : AdminService.openSnapshotPath
         return await channel.callExplained(method, seconds: 600).flatMap { bytes in
             var reader = ByteReader(bytes)
             guard let token: UInt64 = try? reader.readLittleEndian("token"),
                 let length: UInt64 = try? reader.readLittleEndian("length")
             else { return .failure(GRPCStatus(.internalError, "an answer that is no snapshot's")) }
-            return .success(Opened(token: token, bytes: length))
+            return .success(
+                SnapshotResumeNote(endpoint: endpoint, token: token, bytes: length, isCopy: isCopy))
         }
     }
 
@@ -173,7 +157,7 @@ struct SnapshotDownload {
         let room: DiskClaim
         do throws(DiskShortage) {
             room = try DiskClaim(
-                .download, in: Files.folder(of: path), host: connection.directory?.path)
+                .download, in: Files.folder(of: file.path), host: connection.directory?.path)
             try room.take(opened.bytes.saturatingSubtract(start))
         } catch {
             await close(opened, channel)
@@ -190,7 +174,7 @@ struct SnapshotDownload {
             {
             case .success(let bytes):
                 guard !bytes.isEmpty else { return "the snapshot ended early" }
-                try write(bytes, at: offset)
+                try file.write(bytes, at: offset)
                 offset += UInt64(bytes.count)
                 failures = 0
                 progress.update(done: offset, of: opened.bytes)
@@ -210,18 +194,5 @@ struct SnapshotDownload {
         var token = ByteWriter(reserving: 8)
         token.writeLittleEndian(opened.token)
         _ = await channel.call(AdminService.closeSnapshotPath, token.bytes, seconds: 2)
-    }
-
-    private func write(_ bytes: Bytes, at offset: UInt64) throws(CommandError) {
-        var done = 0
-        while done < bytes.count {
-            let count = unsafe bytes.withUnsafeBytes { raw in
-                unsafe pwrite(
-                    descriptor, raw.baseAddress?.advanced(by: done), raw.count - done,
-                    off_t(offset) + off_t(done))
-            }
-            guard count > 0 else { throw Files.failure("cannot write", path) }
-            done += count
-        }
     }
 }

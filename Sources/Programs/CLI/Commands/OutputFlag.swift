@@ -1,17 +1,28 @@
 import ArgumentParser
 import Documents
+import Supervisor
 
-/// How a command prints a list: as a table, or as a document for scripts.
-struct ListingOutput: ParsableArguments {
+/// `--output`: how a command prints its result, as text or as a document for scripts.
+struct OutputFlag: ParsableArguments {
+    enum Format: String, ExpressibleByArgument, CaseIterable { case text, json, yaml }
+
     @Option(name: [.customShort("o", allowingJoined: true), .long], help: "Output format.")
-    var output: ChangeOutputOptions.Format = .text
+    var output: Format = .text
 
     var isText: Bool { output == .text }
+
+    func print(_ result: JSON, text: () -> [String]) {
+        switch output {
+        case .json: say(result.description)
+        case .yaml: say(String(decoding: YAML.bytes(result).dropLast(), as: UTF8.self))
+        case .text: for line in text() { say(line) }
+        }
+    }
 
     /// Prints `rows`, of which the first is the heading, or else the `items`. The `warnings` say
     /// why the list may be incomplete. Only a document includes them.
     func print(rows: [[String]], items: [JSON], warnings: [String]) {
-        output.print(["items": .array(items), "warnings": .array(warnings.map(JSON.string))]) {
+        print(["items": .array(items), "warnings": .array(warnings.map(JSON.string))]) {
             [table(rows.map { $0.map(ChangeText.printable) })]
         }
     }
