@@ -34,7 +34,7 @@ struct ObjectsReport {
                 let isStale: Bool = source.mayBeStale(found.key, revision: revision)
                 guard format != nil || output.isJSON else {
                     let size: String =
-                        Output.size(Int64(found.value.count)) + (isStale ? Output.staleMark : "")
+                        Output.size(found.value.count) + (isStale ? Output.staleMark : "")
                     return rows.append(
                         [namespace, "\(type.label)/\(name)", "\(found.modRevision)", size])
                 }

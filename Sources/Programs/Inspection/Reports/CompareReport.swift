@@ -32,12 +32,8 @@ final class CompareReport {
         if common > 0 { (from, to) = (common, common) }
         // An import drops the leases of old changes once those leases have ended.
         comparesLeases = common == 0 || !left.source.place.isOfEtcd && !right.source.place.isOfEtcd
-        if !output.isJSON {
-            output.write(lines: [
-                "--- \(left.source.path) at revision \(from)",
-                "+++ \(right.source.path) at revision \(to)",
-            ])
-        }
+        output.text("--- \(left.source.path) at revision \(from)")
+        output.text("+++ \(right.source.path) at revision \(to)")
         try compareKeys(from, to)
         if common == 0 { compare(try Self.others(left.source), try Self.others(right.source)) }
         let kinds: [String] = ["added", "changed", "removed", "rewritten"]

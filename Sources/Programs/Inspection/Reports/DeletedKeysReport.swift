@@ -10,7 +10,7 @@ struct DeletedKeysReport {
     let limit: Int
 
     func write(to output: Output) throws {
-        if !output.isJSON { output.write(Bytes(" DELETED  KEY".utf8)) }
+        output.text(" DELETED  KEY")
         var shown: Int = 0
         func show(_ last: Source.Change?) {
             guard let last, last.isDelete, last.key.hasPrefix(prefix), shown < limit else { return }

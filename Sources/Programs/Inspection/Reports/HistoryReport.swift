@@ -16,7 +16,7 @@ struct HistoryReport {
         guard !changes.isEmpty else {
             throw DumpError("nothing is retained of the key \(key.readable)")
         }
-        if !output.isJSON { output.write(Bytes("REVISION  CHANGE  VERSION      SIZE".utf8)) }
+        output.text("REVISION  CHANGE  VERSION      SIZE")
         var previous: Bytes?
         for (place, whole) in zip(1..., changes) {
             let change = KeyspaceInspector.Change(whole.keyValue)
@@ -27,7 +27,7 @@ struct HistoryReport {
                 whole.isDelete
                 ? ""
                 : "\(change.version)".number(9)
-                    + Output.size(Int64(change.valueBytes)).number(10) + lease
+                    + Output.size(change.valueBytes).number(10) + lease
             let json: JSON = [
                 "revision": .integer(change.revision), "change": .string(kind),
                 "createRevision": .integer(change.createRevision),

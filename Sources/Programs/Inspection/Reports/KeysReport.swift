@@ -51,10 +51,7 @@ struct KeysReport {
         groups.sort { isOrderedBefore($0.prefix, $1.prefix) }
         func name(_ prefix: Bytes) -> String { prefix.isEmpty ? "(others)" : prefix.readable }
         let width = groups.map { name($0.prefix).count }.max() ?? 0
-        if !output.isJSON {
-            output.write(
-                Bytes(("PREFIX".column(width) + "     KEYS       SIZE  CHANGES       DEAD").utf8))
-        }
+        output.text("PREFIX".column(width) + "     KEYS       SIZE  CHANGES       DEAD")
         for group in groups.prefix(limit) {
             output.line(
                 name(group.prefix).column(width) + "\(group.keys)".number(9)
@@ -71,7 +68,7 @@ struct KeysReport {
     }
 
     func writeKeys(to output: Output) throws {
-        if !output.isJSON { output.write(Bytes("REVISION  VERSION      SIZE  KEY".utf8)) }
+        output.text("REVISION  VERSION      SIZE  KEY")
         var shown = 0
         try source.keys(prefix.isEmpty ? .all : .prefix(prefix), revision: revision) { change in
             shown += 1
@@ -79,7 +76,7 @@ struct KeysReport {
             let lease = change.lease == 0 ? "" : "  (lease \(change.lease))"
             output.line(
                 "\(change.revision)".number(8) + "\(change.version)".number(9)
-                    + Output.size(Int64(change.valueBytes)).number(10)
+                    + Output.size(change.valueBytes).number(10)
                     + "  \(change.key.readable)\(lease)",
                 [
                     "key": .string(change.key.readable),
@@ -94,10 +91,7 @@ struct KeysReport {
     /// `/registry/pods/` of `/registry/pods/default/web`: up to the third slash, or the second;
     /// one more for the two-part names of services.
     private static func group(of key: Bytes) -> Bytes {
-        if let parsed = ResourceKind.parse(key: key) {
-            let range = parsed.kind.prefix()
-            return range.start
-        }
+        if let parsed = ResourceKind.parse(key: key) { return parsed.kind.prefix().start }
         let slash = UInt8(ascii: "/")
         let slashes = key.indices.filter { key[$0] == slash }
         switch slashes.count {

@@ -10,9 +10,7 @@ struct LeasesReport {
 
     func write(to output: Output) throws {
         let leases: [LeaseStatus] = try source.leases()
-        if !output.isJSON {
-            output.write(lines: [Self.row(["ID", "DECIMAL", "TTL", "CHECKPOINT", "KEYS"])])
-        }
+        output.text(Self.row(["ID", "DECIMAL", "TTL", "CHECKPOINT", "KEYS"]))
         for lease in leases.prefix(limit) {
             let id: String = hexadecimal(UInt64(bitPattern: lease.id))
             output.line(

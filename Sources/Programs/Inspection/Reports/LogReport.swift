@@ -25,10 +25,7 @@ struct LogReport {
     /// Answers whether something is damaged or missing; it is shown what is left.
     func write(to output: Output) throws -> Bool {
         let (entries, commit, isDamaged) = try entries()
-        if !output.isJSON {
-            let time = "TIME".column(24)
-            output.write(Bytes("   INDEX    TERM  \(time)     SIZE  WHAT".utf8))
-        }
+        output.text("   INDEX    TERM  \("TIME".column(24))     SIZE  WHAT")
         var shown = 0
         for described in entries {
             guard filter.term.map({ $0 == described.term }) ?? true,
@@ -61,7 +58,7 @@ struct LogReport {
         }
         output.line(
             "\(entry.index)".number(8) + "\(entry.term)".number(8) + "  " + time.column(24)
-                + Output.size(Int64(entry.bytes)).number(9)
+                + Output.size(entry.bytes).number(9)
                 + "  \(entry.text)\(isCommitted ? "" : "  (not known to be committed)")", json)
         for (key, content) in puts where !output.isJSON {
             let lines: [String] = content.object.map { [$0.description] } ?? content.lines

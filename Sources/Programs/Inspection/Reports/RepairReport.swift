@@ -1,6 +1,7 @@
 import Basics
 import Documents
 import Glibc
+import Host
 import Keyspace
 import KeyspaceInspection
 
@@ -21,8 +22,7 @@ struct RepairReport {
                     + " touched)")
         }
         guard unsafe mkdir(target, 0o700) == 0 else {
-            throw DumpError(
-                "\(target) must be a new folder: \(unsafe String(cString: strerror(errno)))")
+            throw DumpError("\(target) must be a new folder: \(errnoText(errno))")
         }
         let path = target + "/repaired.snapshot"
         // It stays only if something was saved in it.

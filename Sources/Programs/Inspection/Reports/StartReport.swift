@@ -25,7 +25,7 @@ struct StartReport {
                 "remedy": remedy.map(JSON.string) ?? .null,
             ])
         output.details(outcome.reasons.map(\.printable))
-        if let remedy, !output.isJSON { output.write(lines: ["remedy    \(remedy)"]) }
+        if let remedy { output.text("remedy    \(remedy)") }
     }
 
     private var summary: String {

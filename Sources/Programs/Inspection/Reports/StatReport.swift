@@ -26,12 +26,7 @@ struct StatReport {
             try writeKeyspace(to: output)
         } catch {
             damage = error
-            output.line(
-                "keyspace  \(source.place.keyspacePath): \(error)",
-                [
-                    "part": "keyspace", "path": .string(source.place.keyspacePath),
-                    "error": .string("\(error)"),
-                ])
+            write(error, of: "keyspace", at: source.place.keyspacePath, to: output)
         }
         var isDamaged = try writeLog(to: output)
         for path in Source.files(in: source.path + "/snapshots", suffix: ".snapshot") {
@@ -41,14 +36,18 @@ struct StatReport {
                 // A live replica may have removed it since it was listed.
                 guard Source.exists(path) else { continue }
                 isDamaged = true
-                output.line(
-                    "snapshot  \(path): \(error)",
-                    ["part": "snapshot", "path": .string(path), "error": .string("\(error)")])
+                write(error, of: "snapshot", at: path, to: output)
             }
         }
         if let damage { throw damage }
         try KeysReport(source: source, prefix: [], limit: .max).writeGroups(to: output)
         return isDamaged
+    }
+
+    private func write(_ error: any Error, of part: String, at path: String, to output: Output) {
+        output.line(
+            "\(part)  \(path): \(error)",
+            ["part": .string(part), "path": .string(path), "error": .string("\(error)")])
     }
 
     private var isUnpacked: Bool { ![.replica, .keyspace].contains(source.place.kind) }

@@ -97,8 +97,8 @@ struct DiffReport {
             guard shown <= limit else { return }
             let revision = key.after?.revision ?? 0
             let sizes =
-                "\(before.map { Output.size(Int64($0.valueBytes)) } ?? "-")"
-                + " to \(after.map { Output.size(Int64($0.valueBytes)) } ?? "-")"
+                "\(before.map { Output.size($0.valueBytes) } ?? "-")"
+                + " to \(after.map { Output.size($0.valueBytes) } ?? "-")"
             output.line(
                 what.column(8) + "\(revision)".number(9) + "  \(key.key.readable)  (\(sizes))",
                 [
@@ -117,9 +117,7 @@ struct DiffReport {
             if change.revision <= to { current?.after = change }
         }
         finish()
-        if !output.isJSON {
-            let parts = ["added", "changed", "removed"].map { "\(counts[$0] ?? 0) \($0)" }
-            output.write(Bytes(parts.joined(separator: ", ").utf8))
-        }
+        let parts = ["added", "changed", "removed"].map { "\(counts[$0] ?? 0) \($0)" }
+        output.text(parts.joined(separator: ", "))
     }
 }

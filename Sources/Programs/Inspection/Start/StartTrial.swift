@@ -74,10 +74,7 @@ struct StartTrial {
             directory: copy.path, clusterID: 0, name: "", members: stored?.members ?? [], seed: 0)
         if let (layout, own) = try layout() {
             settings.clusterID = layout.clusterID
-            settings.members = layout.replicas.map {
-                ReplicaMember(
-                    id: $0.memberID, name: $0.name, peerHost: $0.host, peerPort: $0.peerPort)
-            }
+            settings.members = layout.members
             (settings.name, name) = (own.name, own.name)
             settings.isNewCluster = !layout.isBootstrapped
             settings.followsStoredAddresses = !layout.holdsAllReplicas

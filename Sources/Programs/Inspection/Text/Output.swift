@@ -35,6 +35,11 @@ final class Output {
         if isJSON { write(json.bytes()) }
     }
 
+    /// For people only.
+    func text(_ line: @autoclosure () -> String) {
+        if !isJSON { write(Bytes(line().utf8)) }
+    }
+
     /// For people only: what belongs to the line before.
     func details(_ lines: @autoclosure () -> [String]) {
         if !isJSON { write(lines: lines(), indent: "    ") }
@@ -75,10 +80,8 @@ final class Output {
         }
         var offset = 0
         while offset < buffer.count {
-            let count = unsafe buffer.withUnsafeBytes { raw in
-                unsafe Glibc.write(
-                    STDOUT_FILENO, raw.baseAddress.map { unsafe $0 + offset },
-                    raw.count - offset)
+            let count: Int = unsafe buffer[offset...].withUnsafeBytes {
+                unsafe Glibc.write(STDOUT_FILENO, $0.baseAddress, $0.count)
             }
             // Nobody reads any more: the pipe of a `head`, for example.
             if count < 0, errno == EPIPE { exit(128 + SIGPIPE) }
@@ -97,7 +100,7 @@ final class Output {
     static func fail(_ text: String) { say("error: " + text, to: STDERR_FILENO) }
 
     /// `1.2 MiB` and the like.
-    static func size(_ bytes: Int64) -> String {
+    static func size(_ bytes: some BinaryInteger) -> String {
         bytes < 0 ? "\(bytes) B" : byteText(UInt64(bytes))
     }
 }
