@@ -19,12 +19,14 @@ IO_MODULES = frozenset("""
     Dispatch Foundation FoundationEssentials Glibc Logging NIOCore NIOPosix NIOSSL NIOTLS
     Subprocess SystemPackage CLMDB CMartlet CNode Credentials Disks Host HTTP KernelRoutes
     KernelState Keyspace KubernetesClient LMDB LocalStore RemoteStore Replica Stalls Streams
+    Supervisor
     """.split())
 # What a pure module may take from those by name, because it works in memory alone.
 VALUES = frozenset("""
     Glibc.memchr Host.CommandError NIOCore.ByteBuffer NIOCore.ByteBufferAllocator
     HTTP.ClientTLS HTTP.HTTPClientRequest HTTP.HTTPHeaders HTTP.HTTPRequestHead
     HTTP.TLSCertificate HTTP.TrustRoots Streams.DialRule Streams.ServerURL
+    Supervisor.ChildRole Supervisor.Obstacle
     NIOSSL.NIOSSLCertificate NIOSSL.NIOSSLCertificateSource NIOSSL.NIOSSLContext
     NIOSSL.NIOSSLPassphraseSetter NIOSSL.NIOSSLPrivateKey NIOSSL.NIOSSLPrivateKeySource
     NIOSSL.TLSConfiguration NIOSSL._SubjectAlternativeName
