@@ -292,8 +292,9 @@ class Access(PodTools, unittest.TestCase):
         request["status"] = {"conditions": [{"type": "Approved", "status": "True"}]}
         self.assertEqual(client.ask("PUT", CSRS + "/cy/approval", request)[0], 403)
         self.cluster.kubectl("certificate", "approve", "cy")
-        self.assertEqual(self.certified_user("cy"),
-                         {"username": "cy", "groups": ["dev", "system:authenticated"]})
+        user = self.certified_user("cy")
+        self.assertEqual(list(user.pop("extra")), ["authentication.kubernetes.io/credential-id"])
+        self.assertEqual(user, {"username": "cy", "groups": ["dev", "system:authenticated"]})
         self.assertEqual(self.request_certificate(client, "m", "/O=system:masters/CN=m")[0], 403)
 
     def test_a_node_gets_only_its_own_credentials(self):
