@@ -28,7 +28,14 @@ KUBE_COMPARE = {1480067353: "Service",
                 1916290469: "Event,Secret,Service",
                 1043264818: "Deployment,HorizontalPodAutoscaler,Secret",
                 127712398: "Service",
-                1901176546: "CustomResourceDefinition"}
+                1901176546: "CustomResourceDefinition",
+                1084011378: "CustomResourceDefinition,Service",
+                1084011381: "Event,Pod",
+                1084011385: "CustomResourceDefinition",
+                1084011387: "HorizontalPodAutoscaler",
+                1084011389: "Job",
+                13064716: "EndpointSlice,Service",
+                13064718: "Deployment"}
 NETWORK_CAMPAIGN = "2138717754"
 DRILL = "1 2 16 18 29"
 LIVED_IN_UNDO = "9 282376"
