@@ -34,6 +34,7 @@ KUBE_COMPARE = {1480067353: "Service",
                 1084011385: "CustomResourceDefinition",
                 1084011387: "HorizontalPodAutoscaler",
                 1084011389: "Job",
+                13064710: "CustomResourceDefinition",
                 13064716: "EndpointSlice,Service",
                 13064718: "Deployment"}
 NETWORK_CAMPAIGN = "2138717754"
