@@ -33,7 +33,9 @@ package struct ClusterFaults: Sendable {
     /// node's volumes in the server's `directory`, as a copy does for all other nodes.
     package init(on directory: DataDirectory, now: WallTime, _ list: Lister) async throws {
         var view = DiagnosisView(now: now)
-        func load(_ kind: ResourceKind, in namespace: String? = nil) async throws -> [Object] {
+        nonisolated(nonsending) func load(_ kind: ResourceKind, in namespace: String? = nil)
+            async throws -> [Object]
+        {
             var all: [Object] = []
             try await list(kind, namespace) {
                 all.append($0)

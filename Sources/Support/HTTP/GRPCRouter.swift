@@ -126,7 +126,8 @@ public struct GRPCRouter: HTTPHandler {
     public func handle(
         _ head: HTTPRequestHead, _ stream: any HTTPServerStream
     ) -> any HTTPRequestReceiver {
-        beginning(head)(stream)
+        let begin: HTTPRequestBeginning = beginning(head)
+        return begin(stream)
     }
 
     public func beginning(_ head: HTTPRequestHead) -> HTTPRequestBeginning {

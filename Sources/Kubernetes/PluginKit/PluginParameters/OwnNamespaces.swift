@@ -28,6 +28,6 @@ package enum OwnNamespaces: String, Sendable {
             let match = url.wholeMatch(
                 of: /(\w+:\/\/)?([^\/]*@)?(localhost|127\.0\.0\.1)([:\/].*)?/)
         else { return url }
-        return url[..<match.3.startIndex] + hostName + url[match.3.endIndex...]
+        return "\(url[..<match.3.startIndex])\(hostName)\(url[match.3.endIndex...])"
     }
 }

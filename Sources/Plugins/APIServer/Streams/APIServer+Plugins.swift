@@ -46,7 +46,8 @@ private struct PathRouter: HTTPHandler {
 
     func handle(_ head: HTTPRequestHead, _ stream: any HTTPServerStream) -> any HTTPRequestReceiver
     {
-        beginning(head)(stream)
+        let begin: HTTPRequestBeginning = beginning(head)
+        return begin(stream)
     }
 
     func beginning(_ head: HTTPRequestHead) -> HTTPRequestBeginning {

@@ -182,7 +182,7 @@ struct UndoWriter {
     private func put(_ new: Object, over old: Object?, replaces: Bool, in commit: StagedCommit)
         async throws(APIError)
     {
-        func add(_ object: Object) async throws(APIError) {
+        nonisolated(nonsending) func add(_ object: Object) async throws(APIError) {
             if replaces, let old { return try await commit.replace(old, with: object) }
             try await commit.add(object, over: old, uid: object.uid, isApply: true)
         }

@@ -68,7 +68,9 @@ package final class CircumstanceSearch {
         -> (time: WallTime, started: Int64)?
     {
         let id = failure.finding.object
-        func start(ofPodWorkingAt second: Int64) async throws(APIError) -> Int64? {
+        nonisolated(nonsending) func start(ofPodWorkingAt second: Int64) async throws(APIError)
+            -> Int64?
+        {
             let time = WallTime(seconds: second)
             return try await state(of: id, at: try await past.revision(at: time))?
                 .start(ofPodWorkingFor: max(failure.trialSeconds, 1), at: time)
