@@ -2,14 +2,12 @@
 
 import base64
 import datetime
-import hashlib
 import http.client
 import itertools
 import json
 import os
 import pathlib
 import random
-import ssl
 import unittest
 
 from api_client import Client, signing_request
@@ -236,7 +234,7 @@ class APIClients(unittest.TestCase):
                 self.assertEqual(holder.get(MAPS, {"Audit-ID": name}), 403)
                 self.assertRegex(noted(name, "authentication.k8s.io/stale-token"), pattern)
 
-    def test_each_certificate_of_a_user_has_its_own_uid_and_id(self):
+    def test_each_certificate_of_a_user_has_its_own_uid(self):
         authority = self.cluster.directory + "/pki/api-ca"
         pair = self.cluster.scratch + "/ann.crt", self.cluster.scratch + "/ann.key"
         # Without a name for the attribute, openssl leaves it out.
@@ -247,14 +245,11 @@ class APIClients(unittest.TestCase):
             subject = "/CN=ann" + "".join(f"/kubeUID={uid}" for uid in uids)
             run(["openssl", "x509", "-req", "-CA", authority + ".crt", "-CAkey", authority + ".key",
                  "-out", pair[0]], input=signing_request(pair[1], subject, "-config", str(names)))
-            digest = hashlib.sha256(ssl.PEM_cert_to_DER_cert(pathlib.Path(pair[0]).read_text()))
             client = Client(self.cluster, pair=pair)
             for _ in range(3):
                 user = client.create("/apis/authentication.k8s.io/v1/selfsubjectreviews",
                                      {})["status"]["userInfo"]
-                self.assertEqual((user.get("uid"), user["extra"]), (expected, {
-                    "authentication.kubernetes.io/credential-id":
-                        ["X509SHA256=" + digest.hexdigest()]}))
+                self.assertEqual(user.get("uid"), expected)
 
     def test_a_bindings_labels_reach_policies_and_its_pod(self):
         group = "/apis/admissionregistration.k8s.io/v1/validatingadmission"

@@ -1,5 +1,3 @@
-import Basics
-
 /// Reads the subject out of a certificate's DER bytes.
 ///
 /// The certificate has been verified already; this finds only the attributes that name a
@@ -17,9 +15,7 @@ struct CertificateSubject {
         // Serial number, signature algorithm, issuer, validity; then the subject.
         for _ in 0..<4 { body.skip() }
         guard let subject = body.enter(0x30) else { return nil }
-        var peer: PeerIdentity? = identity(subject)
-        peer?.extra["authentication.kubernetes.io/credential-id"] = ["X509SHA256=" + der.sha256.hex]
-        return peer
+        return identity(subject)
     }
 
     private static func identity(_ subject: CertificateSubject) -> PeerIdentity? {

@@ -4,9 +4,6 @@ public struct PeerIdentity: Sendable, Hashable {
     public var organizations: [String]
     /// The subject's UID attribute of Kubernetes; empty unless there is exactly one.
     package var uid: String = ""
-    /// The `extra` of its user in Kubernetes, which names the certificate by its hash. It is made
-    /// once for a connection, so that a request allocates nothing for it.
-    package var extra: [String: [String]] = [:]
     /// When the certificate ends, in seconds since 1970.
     public var expiry: Int64?
 

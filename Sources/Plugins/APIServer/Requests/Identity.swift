@@ -26,7 +26,7 @@ public struct Identity: Sendable, Hashable {
         }
         user = peer.commonName
         groups = peer.organizations + ["system:authenticated"]
-        (uid, extra) = (peer.uid, peer.extra)
+        uid = peer.uid
     }
 
     var info: UserInfo {

@@ -149,8 +149,7 @@ struct PlanKey: Sendable {
 
     private static func isSame(_ one: PeerIdentity?, _ two: PeerIdentity?) -> Bool {
         guard let one, let two else { return one == nil && two == nil }
-        // The certificate's hash in `extra` also covers its UID.
-        return one.extra == two.extra && one.commonName.hasSameBytes(as: two.commonName)
+        return one.uid.hasSameBytes(as: two.uid) && one.commonName.hasSameBytes(as: two.commonName)
             && one.organizations.elementsEqual(two.organizations) { $0.hasSameBytes(as: $1) }
     }
 }

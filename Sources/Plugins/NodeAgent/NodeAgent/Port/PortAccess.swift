@@ -91,7 +91,6 @@ final class PortAccess: Sendable {
             user.username = peer.commonName
             user.groups = peer.organizations + ["system:authenticated"]
             user.uid = peer.uid
-            for (key, values) in peer.extra { user.extra[key] = .array(values.map(JSON.string)) }
             return user
         }
         let words: [Substring] = (head.headers["authorization"] ?? "").split(separator: " ")
