@@ -24,6 +24,10 @@ struct DescriptionTests {
             message.properties.filter { $0.type == .string }.map { "\(message.name).\($0.name)" }
         }
         #expect(Set(AllowedValues.byField.keys).subtracting(texts) == [])
+        #expect(AllowedValues.byField.values.filter { Set($0).count != $0.count } == [])
+        let usages = AllowedValues.byField[
+            "api.certificates.v1.CertificateSigningRequestSpec.usages"]
+        #expect(usages?.count == 23 && usages?.contains("client auth") == true)
     }
 
     @Test(arguments: [OpenAPI.Version.v2, .v3])

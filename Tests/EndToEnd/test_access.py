@@ -229,7 +229,7 @@ class Access(PodTools, unittest.TestCase):
         for number in range(30):
             self.admin.create(maps, named(f"m{number}", data={"a": '{"b":[' * 10_000}))
         selected = maps + "?fieldSelector=metadata.name!%3Dkube-root-ca.crt&"
-        for path in maps + "/m0?", maps + "/absent?", selected:
+        for path in maps + "/m0?", maps + "/absent?", "/apis?", "/api/v1?", selected:
             indented = read(path + "pretty=true").decode()
             self.assertEqual(indented.strip(), json.dumps(json.loads(indented), indent=2))
             compact = read(path + "pretty=false")
@@ -268,6 +268,10 @@ class Access(PodTools, unittest.TestCase):
             self.assertEqual(client.get(path, cy), 403, path)
         for headers in {}, {"Impersonate-User": "bo"}, {**cy, "Impersonate-Group": "other"}:
             self.assertEqual(client.get(CORE + "/configmaps", headers), 403, headers)
+        for headers, verb in (cy, "impersonate-on:user-info:list"), (
+                {"Impersonate-User": "bo"}, "impersonate"):
+            self.assertIn(f"cannot {verb} resource",
+                          client.ask("GET", CORE + "/secrets", None, headers)[1]["message"])
         configure("false", 403)
         configure("true", 200)
 
@@ -292,9 +296,8 @@ class Access(PodTools, unittest.TestCase):
         request["status"] = {"conditions": [{"type": "Approved", "status": "True"}]}
         self.assertEqual(client.ask("PUT", CSRS + "/cy/approval", request)[0], 403)
         self.cluster.kubectl("certificate", "approve", "cy")
-        user = self.certified_user("cy")
-        self.assertEqual(list(user.pop("extra")), ["authentication.kubernetes.io/credential-id"])
-        self.assertEqual(user, {"username": "cy", "groups": ["dev", "system:authenticated"]})
+        self.assertEqual(self.certified_user("cy"),
+                         {"username": "cy", "groups": ["dev", "system:authenticated"]})
         self.assertEqual(self.request_certificate(client, "m", "/O=system:masters/CN=m")[0], 403)
 
     def test_a_node_gets_only_its_own_credentials(self):

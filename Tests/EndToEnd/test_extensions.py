@@ -160,6 +160,7 @@ class Extensions(PodTools, unittest.TestCase):
                           failurePolicy=policy, objectSelector={"matchLabels": {"app": name}},
                           timeoutSeconds=30 if answer else 1)
             self.refused(self.maps, named(f"fail-{number}"), 500, "failed calling webhook")
+            self.refused(self.maps, named(f"fail-{number}"), 500, "failed to call webhook")
             self.api.create(self.maps, named(f"ignore-{number}"))
 
     def test_a_request_ends_at_its_timeout_and_skips_no_webhook(self):

@@ -113,6 +113,15 @@ private func warnedPaths(_ kind: ResourceKind, _ text: String) throws -> [String
     #expect(try warnedPaths(.job, job) == keys.map { "spec.template.metadata.annotations[\($0)]" })
 }
 
+@Test func `A pod's AppArmor annotation gets a warning although it has set the field`() throws {
+    let key = "container.apparmor.security.beta.kubernetes.io/a"
+    let pod = """
+        metadata: {annotations: {\(key): unconfined}}
+        spec: {containers: [{name: a, securityContext: {appArmorProfile: {type: Unconfined}}}]}
+        """
+    #expect(try warnedPaths(.pod, pod) == ["metadata.annotations[\(key)]"])
+}
+
 @Test func `Deprecated parts of Services, endpoints and claims get a warning`() throws {
     let service = """
         metadata: {annotations: {service.kubernetes.io/topology-aware-hints: auto}}

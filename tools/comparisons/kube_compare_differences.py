@@ -106,9 +106,11 @@ def differences(theirs: Response, ours: Response) -> Iterator[str]:
                 yield f"only {name} reports {field}: {shortened(causes(one)[field])}"
 
 
-def phrase_differences(phrase: str, theirs: Response, ours: Response) -> Iterator[str]:
-    """Both must refuse with the phrase and the same code. Without a phrase, both must accept."""
-    if theirs.code != ours.code:
+def phrase_differences(phrase: str, theirs: Response, ours: Response,
+                       codes: tuple[int, int] | None = None) -> Iterator[str]:
+    """Both must refuse with the phrase, and with the same code unless `codes` has upstream's and
+    Martlet's. Without a phrase, both must accept."""
+    if (theirs.code, ours.code) != (codes or (theirs.code, theirs.code)):
         yield f"upstream {theirs.code}, Martlet {ours.code}"
     for name, one in (("upstream", theirs), ("Martlet", ours)):
         message = one.body["message"] if one.code >= 400 else ""
@@ -135,9 +137,10 @@ class Report:
             if self.verbose or not reason:
                 print(f"{'explained: ' if reason else ''}{request}\n    {difference}", flush=True)
 
-    def expect_phrase(self, request: str, phrase: str, theirs: Response, ours: Response) -> None:
+    def expect_phrase(self, request: str, phrase: str, theirs: Response, ours: Response,
+                      codes: tuple[int, int] | None) -> None:
         self.requests += 1
-        for difference in phrase_differences(phrase, theirs, ours):
+        for difference in phrase_differences(phrase, theirs, ours, codes):
             self.unexplained += 1
             print(f"{request}\n    {difference}", flush=True)
 

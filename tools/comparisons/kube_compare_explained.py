@@ -43,7 +43,7 @@ NOT_A_NUMBER = r'"(|other|Not valid!|\.\./up)"'
 MANAGERS = r"\.metadata\.managedFields\."
 WRITER = MANAGERS + "(kube-compare(status)?|applier)"
 ENTRY = r'\{"manager": .*'
-BAD_APPLY = r".* \| invalid apply configuration: "
+BAD_APPLY = r".* \| (failed to create typed patch object: )?invalid apply configuration: "
 NOT_INT32 = rf".*cannot unmarshal number {HUGE} .* of type int32"
 REPEATED = "failed to create typed patch object .*: duplicate entries for key .*"
 # Its TCP and UDP ports have one node port.
@@ -79,6 +79,8 @@ MISSING_IN_MARTLET = [
           + only("Martlet", r"\.spec\.metrics", "conflict .*")),
     Known("an apply of an Event ignores an empty reporter",
           on("Event", r'apply /reporting\w+=""'), codes("409|422", "200", r".*reporting\w+.*")),
+    Known("the user of a client certificate has no credential-id", on(CSR),
+          value(r"\.spec\.extra", r'\{"[\w./]+/credential-id": \["X509SHA256=\w+"\]\}', "null")),
 ]
 
 # Both reject the request, with different codes.

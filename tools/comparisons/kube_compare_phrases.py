@@ -24,6 +24,9 @@ class Step(NamedTuple):
     path: str
     body: Any
     phrase: str
+    patch_type: str = "merge-patch+json"
+    # Upstream's and Martlet's, where kube_compare_explained.py gives a reason why they differ.
+    codes: tuple[int, int] | None = None
 
 
 def create(collection: str, name: str, phrase: str = "", **fields: Any) -> Step:
@@ -33,6 +36,12 @@ def create(collection: str, name: str, phrase: str = "", **fields: Any) -> Step:
 
 def patch(path: str, phrase: str = "", **fields: Any) -> Step:
     return Step("PATCH", path, fields, phrase)
+
+
+def apply_config_map(name: str, phrase: str, **fields: Any) -> Step:
+    body = {"apiVersion": "v1", "kind": "ConfigMap", "metadata": {"name": name}, **fields}
+    return Step("PATCH", f"{CORE}/configmaps/{name}?fieldManager=phrases", body, phrase,
+                "apply-patch+yaml")
 
 
 def delete(path: str) -> Step:
@@ -58,12 +67,22 @@ DELETIONS = [
           "the latest version and try again", metadata={"resourceVersion": "1"}),
     Step("DELETE", f"{CORE}/configmaps/held", {"preconditions": {"uid": "other"}},
          "does not match the UID in record"),
+    Step("PUT", f"{CORE}/configmaps/held",
+         {"metadata": {"name": "held", "uid": "other", "resourceVersion": "1"}},
+         "StorageError: invalid object, Code: 4"),
+    apply_config_map("gone", "uid mismatch", metadata={"name": "gone", "uid": "other"}),
     delete(f"{CORE}/configmaps/held"),
     create(f"{CORE}/configmaps", "held",
            'object is being deleted: configmaps "held" already exists'),
     patch(f"{CORE}/configmaps/held", "no new finalizers can be added if the object is being "
           "deleted", metadata={"finalizers": ["example.com/a", "example.com/b"]}),
     create("/api/v1/namespaces/absent/configmaps", "a", 'namespaces "absent" not found'),
+]
+
+APPLIES = [
+    step._replace(codes=(500, 400)) for step in (
+        apply_config_map("applied", "failed to create typed patch object", unknown=1),
+        apply_config_map("applied", "failed to create typed patch object", data={"a": 1}))
 ]
 
 WORKLOADS = [
@@ -128,13 +147,13 @@ BINDINGS = [
                  patch(f"{path}/phrases", "cannot change roleRef", roleRef={"name": "edit"}))]
 
 STEPS = [create("/api/v1/namespaces", NAMESPACE),
-         *DELETIONS, *WORKLOADS, *STORAGE, *SERVICES, *BINDINGS]
+         *DELETIONS, *APPLIES, *WORKLOADS, *STORAGE, *SERVICES, *BINDINGS]
 
 
 def play_phrases(player: Player) -> None:
     for step in STEPS:
-        media = "merge-patch+json" if step.method == "PATCH" else "json"
+        media = step.patch_type if step.method == "PATCH" else "json"
         theirs, ours = (server.send(step.method, step.path, step.body, media)
                         for server in player.servers)
         player.report.expect_phrase(f"phrases: {step.method} {step.path}", step.phrase,
-                                    theirs, ours)
+                                    theirs, ours, step.codes)

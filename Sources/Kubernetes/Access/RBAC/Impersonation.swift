@@ -35,14 +35,27 @@ extension AccessControl {
     }
 
     /// The first constrained way in which `user` may do all these actions as `target`, if any.
+    /// If the user may take on that identity but not do an action, the error names the action.
     package func constrainedImpersonation(
         of target: UserInfo, by user: UserInfo, for actions: [AccessRequest]
     ) async throws(APIError) -> ConstrainedImpersonation? {
-        ways: for way in ConstrainedImpersonation.ways(to: target, from: user) {
-            for permission in way.permissions(for: actions) {
-                guard try await authorizer.allows(user, permission) else { continue ways }
+        var refused: AccessRequest?
+        for way in ConstrainedImpersonation.ways(to: target, from: user) {
+            guard let lacking = try await firstLacking(way.permissions(for: actions), of: user)
+            else { return way }
+            if refused == nil, try await firstLacking(way.permissions(for: []), of: user) == nil {
+                refused = lacking
             }
-            return way
+        }
+        if let refused { throw refused.refusal(user) }
+        return nil
+    }
+
+    private func firstLacking(_ permissions: [AccessRequest], of user: UserInfo)
+        async throws(APIError) -> AccessRequest?
+    {
+        for permission in permissions where try await !authorizer.allows(user, permission) {
+            return permission
         }
         return nil
     }

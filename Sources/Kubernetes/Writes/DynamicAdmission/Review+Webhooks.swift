@@ -85,7 +85,9 @@ extension Review {
     {
         switch answer {
         case .failure(let failure):
-            let message: String = "failed calling webhook \"\(webhook.name)\": \(failure)"
+            // Programs look for either phrase.
+            let message: String =
+                "failed calling webhook \"\(webhook.name)\": failed to call webhook: \(failure)"
             // A client must not get past a webhook by hanging up.
             guard webhook.failsOpen, !Task.isCancelled else { throw .internalError(message) }
             log.warning("ignored: " + message)

@@ -49,7 +49,7 @@ extension FieldManager {
         do {
             claimed = writable(try shape.claims(configuration))
         } catch {
-            throw .badRequest("invalid apply configuration: \(error.path): \(error.reason)")
+            throw .invalidApply("\(error.path): \(error.reason)")
         }
         var managed = ManagedFields(stored: ManagedFields.list(in: live))
         if let live, managed.entries.isEmpty {

@@ -12,7 +12,7 @@ package enum AllowedValues {
             let isValues: Bool = line.hasPrefix(" ")
             if isValues {
                 let values: [String] = line.split(separator: " ").map {
-                    $0 == "''" ? "" : String($0)
+                    $0 == "''" ? "" : String($0.map { $0 == "~" ? " " : $0 })
                 }
                 for field in fields { result[field, default: []] += values }
             } else {
@@ -29,7 +29,8 @@ package enum AllowedValues {
         return byField["\(message.name).\(field.name)"].map { .array($0.map(JSON.string)) }
     }
 
-    /// Fields, and indented below them the values that they share. `''` is the empty text.
+    /// Fields, and indented below them the values that they share. `''` is the empty text, and
+    /// `~` a space.
     private static let table: String = """
         api.admissionregistration.v1.MatchResources.matchPolicy
         api.admissionregistration.v1.MutatingWebhook.matchPolicy
@@ -74,10 +75,10 @@ package enum AllowedValues {
         api.batch.v1.PodFailurePolicyRule.action
           Count FailIndex FailJob Ignore
         api.certificates.v1.CertificateSigningRequestSpec.usages
-          any cert sign client auth code signing content commitment crl sign data encipherment
-          decipher only digital signature email protection encipher only ipsec end system ipsec
-          tunnel ipsec user key agreement key encipherment microsoft sgc netscape sgc ocsp
-          signing s/mime server auth signing timestamping
+          any cert~sign client~auth code~signing content~commitment crl~sign data~encipherment
+          decipher~only digital~signature email~protection encipher~only ipsec~end~system
+          ipsec~tunnel ipsec~user key~agreement key~encipherment microsoft~sgc netscape~sgc
+          ocsp~signing s/mime server~auth signing timestamping
         api.core.v1.AppArmorProfile.type
         api.core.v1.SeccompProfile.type
           Localhost RuntimeDefault Unconfined

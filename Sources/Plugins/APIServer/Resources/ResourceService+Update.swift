@@ -16,7 +16,7 @@ extension ResourceService {
         {
             old throws(APIError) in
             if let old {
-                try Self.checkVersion(of: body, against: old)
+                try Self.checkVersionAndUID(of: body, against: old)
                 if isUnconditional, !kind.allowsUnconditionalUpdate {
                     let detail: String = "must be specified for an update"
                     throw .invalid(
@@ -44,7 +44,9 @@ extension ResourceService {
             let json: JSON = try await make(nil)
             try context.checkIdentity(of: json)
             if let uid = json.path("metadata", "uid")?.stringValue {
-                throw .conflict(context.kind, context.info.name, "no object with UID \(uid) exists")
+                throw .conflict(
+                    context.kind, context.info.name,
+                    "uid mismatch: no object with UID \(uid) exists")
             }
             do {
                 return try await create(context, json, options)
@@ -80,12 +82,16 @@ extension ResourceService {
         guard version == 0 || version == old.revision else { throw .conflict(old.kind, old.name) }
     }
 
-    /// The preconditions of a Scale or a Binding.
+    /// The preconditions of an update or a Binding. The UID comes first, because programs tell a
+    /// replaced object from a changed one by these words.
     static func checkVersionAndUID(of json: JSON, against old: Object) throws(APIError) {
+        let uid: String = json.path("metadata", "uid")?.stringValue ?? ""
+        guard uid.isEmpty || uid == old.uid else {
+            throw .conflict(
+                old.kind, old.name,
+                "StorageError: invalid object, Code: 4, Precondition failed: "
+                    + "UID in precondition: \(uid), UID in object meta: \(old.uid)")
+        }
         try checkVersion(of: json, against: old)
-        guard let uid = json.path("metadata", "uid")?.stringValue, uid != old.uid else { return }
-        throw .conflict(
-            old.kind, old.name,
-            "Precondition failed: UID in precondition: \(uid), UID in object meta: \(old.uid)")
     }
 }

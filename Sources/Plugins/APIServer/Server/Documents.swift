@@ -45,16 +45,18 @@ final class Documents: Sendable {
         var form: DocumentRequest.Form = .json
         if path == "/api" || path == "/apis", Self.wantsAggregated(accept) { form = .aggregated }
         if path == "/openapi/v2", accept.hasPrefix(Self.swaggerType) { form = .protobuf }
-        let request = DocumentRequest(path, form: form, acceptsGzip: headers.acceptsGzip)
+        // A document that is to be indented goes without what describes its compact bytes.
+        let isAsIs: Bool = form != .json || !query.asksForIndentation
+        let request = DocumentRequest(path, form: form, acceptsGzip: isAsIs && headers.acceptsGzip)
         guard let found = await document(request, external) else { throw .unknownPath }
         guard info.verb == "get" || info.verb == "head" else { throw .methodNotAllowed() }
-        let isKnown = headers.first("if-none-match") == found.etag
+        let isKnown = isAsIs && headers.first("if-none-match") == found.etag
         var response = APIResponse(
             status: isKnown ? 304 : 200, contentType: form.rawValue, body: isKnown ? [] : found.body
         )
         let isPinned: Bool = found.urlHash != nil && found.urlHash == query["hash"]
         response.isPaced = found.body.count > Self.finishedBytesMax / 4
-        response.headers.set("etag", found.etag)
+        if isAsIs { response.headers.set("etag", found.etag) }
         response.headers.set("vary", "Accept, Accept-Encoding")
         response.headers.set("cache-control", isPinned ? "public, immutable" : "public")
         if found.isGzip, !isKnown { response.headers.set("content-encoding", "gzip") }

@@ -33,8 +33,9 @@ extension ValidatedField {
         self["metadata"]["annotations"][key: key].present?.warn("deprecated; use \(replacement)")
     }
 
-    /// For a pod or a pod template. A profile's annotation is harmless beside the field for it.
-    func warnAboutPodAnnotations() {
+    /// For a pod or a pod template. A profile's annotation is harmless beside the field for it,
+    /// but a pod's containers have got their AppArmor field from the annotation.
+    func warnAboutPodAnnotations(isPod: Bool) {
         guard self["metadata"]["annotations"].exists else { return }
         warnAboutAnnotation(
             "scheduler.alpha.kubernetes.io/critical-pod", replacedBy: "priorityClassName")
@@ -54,7 +55,7 @@ extension ValidatedField {
             if !own["seccompProfile"].exists {
                 warnAboutAnnotation(ProfileAnnotations.containerSeccomp + name, replacedBy: seccomp)
             }
-            if !own["appArmorProfile"].exists, !shared["appArmorProfile"].exists {
+            if isPod || !own["appArmorProfile"].exists, !shared["appArmorProfile"].exists {
                 warnAboutAnnotation(
                     ProfileAnnotations.appArmor + name,
                     replacedBy: "securityContext.appArmorProfile")

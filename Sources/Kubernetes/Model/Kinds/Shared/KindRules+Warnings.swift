@@ -9,7 +9,8 @@ extension KindRules {
             guard spec != path.reduce(old, { $0?[$1] }) else { return [] }
             return Field.warnings(in: new) { object in
                 path.reduce(object) { $0[$1] }.warnAboutPodSpec()
-                path.dropLast().reduce(object) { $0[$1] }.warnAboutPodAnnotations()
+                path.dropLast().reduce(object) { $0[$1] }
+                    .warnAboutPodAnnotations(isPod: path.count == 1)
             }
         }
     }

@@ -79,11 +79,11 @@ public enum RequestBody {
             faults = try prune(
                 &json, apiVersion: apiVersion, kind: kind, custom: custom, isPartial: true)
         } catch {
-            throw .badRequest("invalid apply configuration: \(error.message)")
+            throw .invalidApply(error.message)
         }
         guard faults.isEmpty else {
             let list: [String] = faults.map { ".\($0): field not declared in schema" }
-            throw .badRequest("invalid apply configuration: " + list.joined(separator: ", "))
+            throw .invalidApply(list.joined(separator: ", "))
         }
         return json
     }
@@ -223,5 +223,12 @@ public enum RequestBody {
         let head = Bytes(body.prefix(30))
         let text = head.first == 0x7b ? String(decoding: head, as: UTF8.self) : head.hex
         return body.count > 30 ? text + " ..." : text
+    }
+}
+
+extension APIError {
+    /// An applied configuration does not fit its schema. Programs look for the first words.
+    package static func invalidApply(_ cause: String) -> APIError {
+        .badRequest("failed to create typed patch object: invalid apply configuration: " + cause)
     }
 }
