@@ -109,7 +109,8 @@ OTHER_STATUS = [
 DELIBERATE = [
     Known("a number beyond 32 bits is rejected; upstream's merge truncates it",
           on(ANY, f"(apply|strategic-merge) .*={HUGE}"),
-          codes("200|409|422|500", "400|422", f"(?!duplicate nodePort|failed to){NOT_INT32}")
+          codes("200|409|422|500", "400|422",
+                f"(?!duplicate nodePort|failed to (?!create typed patch object:)){NOT_INT32}")
           + "|" + only("Martlet", "patch", NOT_INT32)),
     Known("upstream validates the number that its merge has truncated",
           on(ANY, f"strategic-merge .*={HUGE}"),
@@ -240,7 +241,7 @@ FOLLOW_UP_ERRORS = [
           only("upstream", r"\S+\.x-kubernetes-validations",
                "Internal error: internal error: failed to construct type information .*")),
     Known("Martlet also compiles the rules when a fieldPath names a removed property",
-          on(CRD, r"\S+ \S+/spec/properties(/size)?=null"),
+          on(CRD, r"\S+ \S+/spec/properties((/size)?=null|=\{\})"),
           only("Martlet", r"\S+\.x-kubernetes-validations\[\d\]\.rule", ".* undefined field .*")),
     Known("Martlet also reports the name of a definition whose group or plural changes",
           on(CRD, r"\S+ /spec(/(group|names).*|=null|=\{\})"),
