@@ -44,7 +44,8 @@ class ArchitectureTests(unittest.TestCase):
             version = json.loads(cluster.kubectl("get", "--raw", "/version").out)
             self.assertEqual(version["platform"], f"linux/{architecture}")
             cluster.martlet = lambda line: run(
-                [PROGRAMS[architecture], *line.split(), "--data-dir", cluster.directory], timeout=300)
+                [PROGRAMS[architecture], *line.split(), "--data-dir", cluster.directory],
+                timeout=300)
             yield cluster
 
     def create(self, cluster, *objects):

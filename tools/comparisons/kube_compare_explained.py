@@ -59,6 +59,10 @@ MISSING_IN_MARTLET = [
           on(NEW_EVENT, "apply /regarding.*"),
           only("upstream", r"\.regarding", "conflict .*") + "|"
           + only("Martlet", r"\.involvedObject", "conflict .*")),
+    Known("a conflict on an Event's reporter or note names the field of the stored version",
+          on(NEW_EVENT, "apply /(reportingController|note)=.*"),
+          only("upstream", r"\.(reportingController|note)", "conflict .*") + "|"
+          + only("Martlet", r"\.(reportingComponent|message)", "conflict .*")),
     Known("managedFields name the stored version of an autoscaler", on(OLD_AUTOSCALER),
           value(rf"{WRITER}\.apiVersion", '"autoscaling/v1"', '"autoscaling/v2"')),
     Known("managedFields lack the CPU target of a v1 autoscaler", on(OLD_AUTOSCALER),

@@ -37,7 +37,8 @@ KUBE_COMPARE = {1480067353: "Service",
                 13064710: "CustomResourceDefinition",
                 13064716: "EndpointSlice,Service",
                 13064718: "Deployment",
-                323109116: "CustomResourceDefinition"}
+                323109116: "CustomResourceDefinition",
+                825242798: "Event"}
 NETWORK_CAMPAIGN = "2138717754"
 DRILL = "1 2 16 18 29"
 LIVED_IN_UNDO = "9 282376"
