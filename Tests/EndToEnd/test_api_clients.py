@@ -226,7 +226,7 @@ class APIClients(unittest.TestCase):
                          "JTI=" + claims["jti"])
         key = Key(None, "ES256", self.cluster.directory + "/pki/service-account.key")
         late = r"^subject: system:serviceaccount:default:late, .* threshold: 1\d{3}$"
-        for offset, pattern in (1000, "^$"), (-1000, late):
+        for offset, pattern in (1000, "^$"), (-1000, late), (-2**63 - claims["iat"], "^$"):
             claims["kubernetes.io"]["warnafter"] = claims["iat"] + offset
             holder = Client(self.cluster, token=key.sign(claims, header))
             # The first request verifies the token, and later ones take a shorter way.

@@ -95,7 +95,7 @@ public final class TokenService: Sendable {
     /// that never read their token again take this text apart, so it has Kubernetes' form.
     package func lateUse(of token: String, now: WallTime) -> String? {
         guard let entry: Verified = verify(token), let due: Int64 = entry.claims.warnAfter,
-            now.seconds > due
+            due >= 0, now.seconds > due
         else { return nil }
         return "subject: \(entry.user.name), seconds after warning threshold: \(now.seconds - due)"
     }
