@@ -86,9 +86,14 @@ class SelectionTests(unittest.TestCase):
 
     def test_a_later_change_of_a_common_helper_hides_nothing(self):
         earlier = [[CHANGES["agent"]], [CHANGES["backups"]], ["Tests/EndToEnd/test_history.py"]]
+        wanted = {"test_history", *jobs_of("agent")}
+        # The budget grows with the area, and leaves room for the rotation's longest job.
+        minutes = sum(job.cost.wall for job in JOBS if job.name in wanted) / 60
         for turn in range(6):
-            self.assertLess({"test_history", *jobs_of("agent")},
-                            played(budgeted([["Tests/EndToEnd/cluster.py"], *earlier], turn)))
+            schedule = budgeted([["Tests/EndToEnd/cluster.py"], *earlier], turn, minutes)
+            self.assertEqual(optional(schedule), optional(budgeted(earlier, turn, minutes)))
+            self.assertLess(wanted, played(schedule))
+            self.assertLess(played(schedule), {job.name for job in JOBS})
 
     def test_a_file_that_a_module_runs_picks_it(self):
         for path, name in (("node_driver.py", "test_drivers"),
