@@ -103,6 +103,7 @@ import Testing
         #expect(one?.message.contains("is of revision \(end), after 2") == true)
         let beyond = try restored(history, .time(history.milliseconds + 5000))
         #expect(beyond.prepared.notes.count == 1)
+        #expect(!beyond.prepared.hasSkippedFiles)
         #expect(beyond.hash == history.states.last?.hash)
     }
 
@@ -124,6 +125,7 @@ import Testing
         let passed = try restored(history, .revision(end))
         #expect(passed.hash == history.states.last?.hash)
         #expect(passed.prepared.notes.first?.contains(name) == true)
+        #expect(passed.prepared.hasSkippedFiles)
         // Without the second file of the archive there is a gap.
         let second = try ArchiveFile.all(in: history.snapshots)[1]
         let content = String(second.path.split(separator: "/").last ?? "")

@@ -30,7 +30,7 @@ func hinted(_ message: String) -> String { Hints.current.completed(in: message) 
 
 /// Writes `error: …` to standard error.
 func reportError(_ error: CommandError) {
-    say("error: \(hinted(MissingCluster.explained(error.message)))", to: 2)
+    say("error: \(hinted(MissingCluster.explained(error)))", to: 2)
 }
 
 /// Writes the error, and returns the exit code to throw in its place.

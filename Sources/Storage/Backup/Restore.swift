@@ -40,6 +40,8 @@ public struct Restore: Sendable {
         public var bump: Int64 = 0
         /// What the person should know.
         public var notes: [String] = []
+        /// Whether a damaged or misnamed file was left out. The notes name it.
+        public var hasSkippedFiles: Bool = false
     }
 
     /// - Parameter scratch: an empty folder for what is made on the way.
@@ -109,7 +111,9 @@ public struct Restore: Sendable {
         for (path, _) in candidates {
             do throws(KeyspaceError) {
                 let header = try SnapshotFile.verify(path)
-                return Prepared(path: path, header: header, base: path, notes: notes)
+                return Prepared(
+                    path: path, header: header, base: path, notes: notes,
+                    hasSkippedFiles: !notes.isEmpty)
             } catch {
                 notes.append("passed over: \(error.message)")
             }
@@ -181,6 +185,7 @@ public struct Restore: Sendable {
         for folder in archives {
             for name in try ArchiveFile.namesPassedOver(in: folder) {
                 prepared.notes.append("passed over: \(folder)/\(name) is not named as an archive")
+                prepared.hasSkippedFiles = true
             }
         }
         for file in files where file.last > from {

@@ -45,7 +45,7 @@ enum Dialler {
                 .connect(host: host, port: port)
         }
         opened.whenFailure {
-            ready.fail(HTTPError(.connect, "\(host):\(port): \(ConnectFailure.text($0))"))
+            ready.fail(HTTPError(connecting: "\(host):\(port)", cause: $0))
         }
         return opened.flatMap { channel in
             channel.closeFuture.whenComplete { _ in ready.fail(HTTPError.connectionClosed) }

@@ -6,10 +6,18 @@ public struct HTTPError: Error, Sendable, Hashable, CustomStringConvertible {
 
     public var code: Code
     public var message: String
+    /// Whether the other machine has answered that nothing listens on the port.
+    public private(set) var isConnectionRefused: Bool = false
 
     public init(_ code: Code, _ message: String) {
         self.code = code
         self.message = message
+    }
+
+    /// The failure of a connection attempt. Its message begins with `place`.
+    public init(connecting place: String, cause: any Error) {
+        self.init(.connect, "\(place): \(ConnectFailure.text(cause))")
+        isConnectionRefused = ConnectFailure.isRefusal(cause)
     }
 
     public var description: String { message }

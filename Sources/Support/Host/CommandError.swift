@@ -2,6 +2,8 @@
 package struct CommandError: Error, CustomStringConvertible {
     package var message: String
     package var exitCode: Int32
+    /// The data directory, if the error is that it holds no cluster.
+    package var directoryWithoutCluster: String?
 
     package init(_ message: String, exitCode: Int32 = 1) {
         self.message = message

@@ -30,7 +30,11 @@ package struct DataDirectory: Codable, Sendable, Hashable {
 
     package var hasLayout: Bool { Files.isListed(layoutPath) }
 
-    package var noClusterMessage: String { "\(path) holds no cluster: there is no cluster.json" }
+    private var noCluster: CommandError {
+        var error = CommandError("\(path) holds no cluster: there is no cluster.json")
+        error.directoryWithoutCluster = path
+        return error
+    }
 
     var layoutFile: StateFile<ClusterLayout> {
         StateFile(layoutPath, formatMax: ClusterLayout.formatVersion) {
@@ -39,7 +43,7 @@ package struct DataDirectory: Codable, Sendable, Hashable {
     }
 
     func layout(in file: StateFile<ClusterLayout>) throws(CommandError) -> ClusterLayout {
-        guard let layout = try file.get() else { throw CommandError(noClusterMessage) }
+        guard let layout = try file.get() else { throw noCluster }
         return layout
     }
 

@@ -20,10 +20,10 @@ package enum MissingCluster {
     static func expect(in directory: DataDirectory) { fallback.withLock { $0 = directory } }
 
     /// Any other error stays as it is.
-    static func explained(_ message: String) -> String {
+    static func explained(_ error: CommandError) -> String {
         guard let directory: DataDirectory = fallback.withLock({ $0 }),
-            message == directory.noClusterMessage
-        else { return message }
+            error.directoryWithoutCluster == directory.path
+        else { return error.message }
         let context: Context? = Kubeconfig.current.map {
             $0.dataDirectory == nil ? .foreign($0.contextName) : .ofUser($0.contextName)
         }

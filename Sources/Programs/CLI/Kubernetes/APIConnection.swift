@@ -128,7 +128,7 @@ struct APIConnection: Sendable {
             if refusal.status >= 500 { throw CommandError(ChangeText.printable(message)) }
             throw Refusal(description: ChangeText.printable(message))
         } catch {
-            if !hasProxy, "\(error)".lowercased().contains("connection refused") {
+            if !hasProxy, (error as? HTTPError)?.isConnectionRefused == true {
                 // Without its directory, `start` would make another cluster.
                 guard let path = Hints.current.directory, !DataDirectory(path).isJoinedHost else {
                     throw CommandError("no cluster is running at \(server)")

@@ -279,7 +279,7 @@ final class Source {
         return try TemporaryFolder.use { scratch in
             let prepared: Restore.Prepared = try restore.prepare(scratch: scratch)
             for note in prepared.notes { Output.complain(note) }
-            isDamaged = prepared.notes.contains { $0.hasPrefix("passed over") }
+            isDamaged = prepared.hasSkippedFiles
             return try KeyspaceInspector(directory: scratch + "/keyspace")
         }
     }

@@ -82,7 +82,7 @@ enum Sockets {
             return try await result.value()
         } catch {
             opened.whenSuccess { $0.close(promise: nil) }
-            throw HTTPError(.connect, "dial tcp \(host):\(port): \(ConnectFailure.text(error))")
+            throw HTTPError(connecting: "dial tcp \(host):\(port)", cause: error)
         }
     }
 
