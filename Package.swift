@@ -438,7 +438,8 @@ let tools: [Target] = [
     program(
         "tools/programs/node-load", "CJemalloc GateCalls PKI ArgumentParser NIOCore NIOPosix",
         standalone),
-    program("tools/programs/store-bench", "EtcdMessages HTTP ArgumentParser NIOCore NIOPosix"),
+    program(
+        "tools/programs/store-bench", "EtcdMessages HTTP Host ArgumentParser NIOCore NIOPosix"),
     library("tools/programs/store-judgement", "Simulator", name: "StoreJudgement"),
     program(
         "tools/programs/store-load", "RemoteStore StoreJudgement ArgumentParser NIOCore NIOPosix"),

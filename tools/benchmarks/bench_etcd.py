@@ -6,6 +6,7 @@ import shutil
 import sys
 import time
 
+import bench_kubernetes
 from bench_load import VALUE_BYTES, filled, h2load, load
 from bench_peer import BINARIES, PeakMemory, Peer, etcd_version
 from bench_store import end_leases
@@ -224,6 +225,8 @@ def start(table, plan):
 
 
 RUNS = {
+    "kubernetes": lambda table, plan: bench_kubernetes.run(
+        table, plan.members, plan.rounds, plan.milliseconds, plan.scale),
     "throughput": lambda table, plan: compare(
         table, plan, throughput, lambda peer: filled(peer, 10_000)),
     "watch": lambda table, plan: compare(table, plan, watches),
@@ -252,7 +255,7 @@ def run(arguments):
     for product in ("martlet", "store-bench"):
         if not (BINARIES / product).exists():
             sys.exit(f"first: tools/build --optimized --product {product}")
-    if not shutil.which("h2load"):
+    if "throughput" in (arguments.only or SECTIONS) and not shutil.which("h2load"):
         sys.exit("h2load is missing: apt-get install nghttp2-client")
     if arguments.record and arguments.scale != 1:
         sys.exit("--scale is for trying out: its figures are not recorded")

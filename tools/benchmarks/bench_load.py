@@ -22,11 +22,14 @@ def load(peer, workload, connections=50, streams=20, milliseconds=3000, **flags)
                "--milliseconds", str(milliseconds)]
     for name, value in flags.items():
         command += ["--" + name.replace("_", "-"), str(value)]
+    if peer.has_tls:
+        command += ["--certificates", peer.pki]
     revision = peer.revision()
-    servers, own = peer.cpu_seconds(), cpu_of_children()
+    cpu_seconds = peer.settled_cpu_seconds if workload == "kubernetes" else peer.cpu_seconds
+    servers, own = cpu_seconds(), cpu_of_children()
     done = subprocess.run(
         command, capture_output=True, text=True, timeout=600 + milliseconds / 1000)
-    own, servers = cpu_of_children() - own, peer.cpu_seconds() - servers
+    own, servers = cpu_of_children() - own, cpu_seconds() - servers
     if done.returncode != 0:
         raise RuntimeError(f"{workload} on {peer.kind}: {done.stderr[:500]}")
     report = json.loads(done.stdout)

@@ -17,6 +17,7 @@ import time
 ROOT = pathlib.Path(__file__).resolve().parents[2]
 sys.path.insert(0, str(ROOT / "Tests" / "EndToEnd"))
 from bench_store import cpu_seconds  # noqa: E402
+from certificates import Maker  # noqa: E402
 from cluster import BINARIES, free_ports  # noqa: E402
 
 
@@ -42,11 +43,21 @@ def etcd_version() -> str:
 
 
 class Peer:
-    """A cluster of one kind: plaintext, on loopback, in a directory of its own."""
+    """A cluster of one kind, on loopback, in a directory of its own. With TLS, which is mutual on
+    all ports, both kinds start with the same flags and the same type of certificates."""
 
-    def __init__(self, kind, replicas, binary=BINARIES / "martlet"):
+    def __init__(self, kind, replicas, binary=BINARIES / "martlet", has_tls: bool = False):
         self.kind, self.replicas, self.binary = kind, replicas, binary
         self.directory = tempfile.mkdtemp(prefix=f"martlet-bench-{kind}-")
+        self.has_tls: bool = has_tls
+        self.pki: pathlib.Path = pathlib.Path(self.directory, "pki")
+        # Otherwise Martlet's supervisor starts the members.
+        self.starts_members: bool = kind == "etcd" or has_tls
+        if has_tls:
+            maker = Maker(str(self.pki))
+            authority = maker.authority("ca")
+            for name in "server", "client":
+                maker.issue(name, authority)
         self.port = free_ports(10 * replicas)
         self.processes = []
         # NAME:PASSWORD, while the store asks for them.
@@ -65,7 +76,7 @@ class Peer:
 
     def mend(self, number):
         """The killed server is back; Martlet's supervisor does that itself."""
-        if self.kind == "etcd":
+        if self.starts_members:
             self.processes[number].wait()
             self.processes[number] = self.member(number)
         end = time.monotonic() + 60
@@ -76,13 +87,15 @@ class Peer:
 
     def start(self):
         self.members = []
-        if self.kind == "etcd":
-            urls = [f"http://127.0.0.1:{self.port + 10 * i + 1}" for i in range(self.replicas)]
+        if self.starts_members:
+            program = [f"{wheel()}/etcd"] if self.kind == "etcd" else [self.binary, "server"]
+            base = "https://127.0.0.1" if self.has_tls else "http://127.0.0.1"
+            urls = [f"{base}:{self.port + 10 * i + 1}" for i in range(self.replicas)]
             members = ",".join(f"m{i + 1}={url}" for i, url in enumerate(urls))
             for i, url in enumerate(urls):
-                client = f"http://127.0.0.1:{self.port + 10 * i}"
+                client = f"{base}:{self.port + 10 * i}"
                 self.members.append(
-                    [f"{wheel()}/etcd", "--name", f"m{i + 1}", "--data-dir",
+                    [*program, *self.tls_flags(), "--name", f"m{i + 1}", "--data-dir",
                      f"{self.directory}/{i}", "--listen-client-urls", client,
                      "--advertise-client-urls", client, "--listen-peer-urls", url,
                      "--initial-advertise-peer-urls", url, "--initial-cluster", members,
@@ -100,9 +113,17 @@ class Peer:
                 raise RuntimeError(f"{self.kind} does not start")
             time.sleep(0.02)
 
+    def tls_flags(self) -> list[str]:
+        flags = [f"cert-file={self.pki}/server.crt", f"key-file={self.pki}/server.key",
+                 f"trusted-ca-file={self.pki}/ca.crt", "client-cert-auth"]
+        return [side + flag for side in ("--", "--peer-") for flag in flags if self.has_tls]
+
     def etcdctl(self, *arguments, timeout=60):
         endpoints = ",".join(f"127.0.0.1:{self.port + 10 * i}" for i in range(self.replicas))
         user = ["--user", self.user] if self.user else []
+        if self.has_tls:
+            user += [f"--cacert={self.pki}/ca.crt", f"--cert={self.pki}/client.crt",
+                     f"--key={self.pki}/client.key"]
         return subprocess.run(
             [f"{wheel()}/etcdctl", "--endpoints", endpoints, *user, *arguments], capture_output=True,
             text=True, timeout=timeout, env={**os.environ, "ETCDCTL_API": "3"})
@@ -142,13 +163,26 @@ class Peer:
         return f"127.0.0.1:{self.port + 10 * self.leader()}"
 
     def pids(self):
-        if self.kind == "etcd":
+        if self.starts_members:
             return [process.pid for process in self.processes]
         return [int(open(f"{self.directory}/data/replica-{i + 1}.pid").read())
                 for i in range(self.replicas)]
 
     def cpu_seconds(self):
         return sum(map(cpu_seconds, self.pids()))
+
+    def settled_cpu_seconds(self) -> float:
+        """The members' CPU time, once they have done the work that requests left behind."""
+        def exact() -> float:
+            return sum(time.clock_gettime(~pid << 3 | 2) for pid in self.pids())
+
+        end, before = time.monotonic() + 120, exact()
+        while time.monotonic() < end:
+            time.sleep(0.1)
+            if (now := exact()) - before < 0.01:
+                return now
+            before = now
+        raise RuntimeError(f"{self.kind} does not come to rest")
 
     def private_mb(self):
         """Of the largest process."""

@@ -1,6 +1,7 @@
 import ArgumentParser
 import Basics
 import HTTP
+import Host
 import NIOCore
 import NIOPosix
 
@@ -11,7 +12,7 @@ struct StoreBench: AsyncParsableCommand {
     static let configuration = CommandConfiguration(
         commandName: "store-bench", abstract: "Measure an etcd or Martlet server.")
 
-    @Option(help: "Plaintext server, HOST:PORT.") var endpoint: String
+    @Option(help: "The server, HOST:PORT.") var endpoint: String
     @Option(help: "\(Workload.Kind.allCases.map(\.rawValue).joined(separator: ", ")).")
     var workload = Workload.Kind.put
     @Option(help: "Connections.") var connections = 50
@@ -27,6 +28,19 @@ struct StoreBench: AsyncParsableCommand {
     @Option(help: "Random seed.") var seed: UInt64 = 1
     @Option(help: "Concurrent puts (watch).") var writers = 1
     @Option(help: "Token from Authenticate.") var token = ""
+    @Option(help: "Folder with ca.crt, client.crt and client.key, for mutual TLS.")
+    var certificates: String?
+
+    func validate() throws {
+        guard workload == .kubernetes else { return }
+        guard connections == 1, keys > 0, (1...keys).contains(streams),
+            (ObjectSet.valueBytesMin...1 << 20).contains(valueBytes)
+        else {
+            throw ValidationError(
+                "the kubernetes workload needs --connections 1, from 1 to --keys streams, and"
+                    + " values from \(ObjectSet.valueBytesMin) bytes to 1 MiB")
+        }
+    }
 
     static func start() async { await main() }
 
@@ -37,6 +51,11 @@ struct StoreBench: AsyncParsableCommand {
         if workload == .watch {
             report = try await WatchLoad(connections, watchersEach: streams).run(
                 events: max(1, requests), writers: max(1, writers), valueBytes: valueBytes)
+        } else if workload == .kubernetes {
+            report = await KubernetesLoad(
+                connections[0], objects: ObjectSet(valueBytes: valueBytes, seed: seed), keys: keys,
+                writers: streams, milliseconds: milliseconds, writesMax: requests, seed: seed
+            ).run()
         } else {
             let workload = Workload(
                 workload, valueBytes: valueBytes, keys: keys, readEighths: reads, page: page)
@@ -57,13 +76,23 @@ struct StoreBench: AsyncParsableCommand {
         guard parts.count == 2, let port = Int(parts[1]) else {
             throw ValidationError("--endpoint is HOST:PORT, not \(endpoint)")
         }
+        let tls: TLSClientOptions? = try certificates.map(Self.tls)
         var all: [HTTPClientConnection] = []
         for _ in 0..<connections {
             all.append(
                 try await HTTPClientConnection.connect(
-                    host: String(parts[0]), port: port, group: group))
+                    host: String(parts[0]), port: port, tls: tls, group: group))
         }
         return all
+    }
+
+    private static func tls(in folder: String) throws -> TLSClientOptions {
+        func text(_ name: String) throws -> String {
+            String(decoding: try Files.read("\(folder)/\(name)"), as: UTF8.self)
+        }
+        return try TLSClientOptions(
+            authorityPEM: text("ca.crt"),
+            certificate: TLSCertificate(chainPEM: text("client.crt"), keyPEM: text("client.key")))
     }
 }
 

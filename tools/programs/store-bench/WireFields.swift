@@ -46,6 +46,17 @@ struct WatchFault: Error {
             littleEndian: unsafe bytes.loadUnaligned(fromByteOffset: start, as: UInt64.self))
     }
 
+    /// The decimal number in the last bytes of a field.
+    func number(ending field: Field, digits: Int) throws(WatchFault) -> Int {
+        var number: Int = 0
+        for place in field.range.suffix(digits) {
+            let digit: UInt8 = unsafe bytes[place] &- 0x30
+            guard digit < 10 else { throw WatchFault(text: "a key does not end with a number") }
+            number = 10 * number + Int(digit)
+        }
+        return number
+    }
+
     private mutating func varint() throws(WatchFault) -> UInt64 {
         var value: UInt64 = 0
         var shift: UInt64 = 0

@@ -8,7 +8,7 @@ struct Workload: Sendable {
     enum Kind: String, CaseIterable, Sendable {
         case fill, put, get, getSerializable = "get-serializable", transaction, mixed, list
         case listStream = "list-stream"
-        case grant, keepAlive = "keep-alive", watch
+        case grant, keepAlive = "keep-alive", watch, kubernetes
     }
 
     /// A call, and whether it changes the store: then the revision has to move.
@@ -57,7 +57,7 @@ struct Workload: Sendable {
         case .grant: grant(number)
         // What the stream says is the lane's business.
         case .keepAlive: Request(path: "", message: [])
-        case .watch: preconditionFailure("watch has a load of its own")
+        case .watch, .kubernetes: preconditionFailure("\(kind) has a load of its own")
         }
     }
 
