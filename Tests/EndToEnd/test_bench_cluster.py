@@ -15,6 +15,10 @@ from wrong_clock import clock_library
 sys.path.append(str(ROOT / "tools" / "benchmarks"))
 from cluster_figures import SHORT_LIVED, Cost, Figures, Process, Sample, at_rest, process_name, rows
 from cluster_meter import cpu_seconds, members, read_processes
+from idle import written_bytes
+from wear import own_file_system
+from write_causes import FILE_SYSTEM, Charge, charge_lines, charges
+from write_trace import traced
 
 
 def process(name, seconds, megabytes):
@@ -62,6 +66,52 @@ class FigureTests(unittest.TestCase):
         for line, name in {"/bin/etcd --name s1": "etcd", "/bin/martlet agent -v": "martlet agent",
                            "martlet server --cluster-init": "martlet supervisor"}.items():
             self.assertEqual(process_name(line.split()), name)
+
+
+class WriteTests(unittest.TestCase):
+    TRACE = """\
+# a comment
+   log-7  [001] ..... 1.0: ext4_sync_file_enter: dev 7,0 ino 12 parent 2 datasync 1
+   log-7  [001] ..... 1.1: block_bio_queue: 7,0 WS 800 + 8 [log]
+   log-7  [001] ..... 1.2: block_bio_queue: 7,0 FWS 0 + 0 [log]
+ my shim-9  [000] ..... 1.3: ext4_sync_file_enter: dev 7,0 ino 99 parent 2 datasync 0
+ jbd2/loop0-8-5  [000] ..... 1.4: jbd2_start_commit: dev 7,0 transaction 3 sync 0
+ jbd2/loop0-8-5  [000] ..... 1.5: block_bio_queue: 7,0 WSM 64 + 24 [jbd2/loop0-8]
+ my shim-9  [000] ..... 1.6: ext4_sync_file_exit: dev 7,0 ino 99 ret 0
+   log-7  [001] ..... 1.7: ext4_sync_file_exit: dev 7,0 ino 12 ret 0
+ jbd2/loop0-8-5  [000] ..... 2.0: jbd2_start_commit: dev 7,0 transaction 4 sync 0
+ jbd2/loop0-8-5  [000] ..... 2.1: block_bio_queue: 7,0 WSM 88 + 16 [jbd2/loop0-8]
+ kworker/u4:0-3  [000] ..... 3.0: ext4_writepages: dev 7,0 ino 13 nr_to_write 1
+ kworker/u4:0-3  [000] ..... 3.1: block_bio_queue: 7,0 W 900 + 80 [kworker/u4:0]
+ kworker/u4:0-3  [000] ..... 3.2: block_bio_queue: 7,0 WM 8 + 32 [kworker/u4:0]
+   log-7  [001] ..... 4.0: block_bio_queue: 7,0 RA 800 + 8 [log]
+"""
+
+    def test_each_write_has_a_file_and_a_cause(self):
+        found = charges(self.TRACE.splitlines(), {12: "log/00000000002a.wal", 13: "pods/7/data"})
+        self.assertEqual(found, {
+            Charge("log/*.wal", "sync"): 4096, Charge("pods/*/data", "writeback"): 40960,
+            Charge("a short-lived file of my shim", "journal, by a sync"): 12288,
+            Charge(FILE_SYSTEM, "journal"): 8192, Charge(FILE_SYSTEM, "metadata"): 16384})
+        self.assertEqual(charge_lines(found, 8)[0].split(),
+                         "4.00 GB a day writeback pods/*/data".split())
+
+    @unittest.skipUnless(os.geteuid() == 0 and os.path.exists("/sys/kernel/tracing"),
+                         "needs root and the kernel's tracepoints")
+    def test_the_charges_add_up_to_what_the_device_counts(self):
+        with own_file_system(has_journal=True, mount_options="defaults") as disk:
+            run(["sync", "--file-system", disk])
+            with traced(disk) as writes:
+                before = written_bytes(disk)
+                for name, size in ("synced", 40960), ("cached", 81920):
+                    pathlib.Path(disk, name).write_bytes(bytes(size))
+                    run(["sync", f"{disk}/synced"])
+                run(["sync", "--file-system", disk])
+                writes.collect()
+                self.assertEqual(writes.found.total(), written_bytes(disk) - before)
+        self.assertEqual(writes.found[Charge("synced", "sync")], 40960)
+        self.assertEqual(writes.found[Charge("cached", "writeback")], 81920)
+        self.assertGreater(writes.found[Charge("synced", "journal, by a sync")], 0)
 
 
 class ReadingTests(unittest.TestCase):

@@ -16,11 +16,13 @@ from campaigns.drills.plan import Plan
 from campaigns.drills.site import Site
 from campaigns.lived_in import parts
 from campaigns.lived_in.fixture import dismantle
-from cluster import KUBECTL, MARTLET
+from cluster import KUBECTL, MARTLET, run
 from cluster_figures import Figures, at_rest, labelled, rows, share_lines
 from cluster_subject import MeteredHost, Subject
 from cluster_upstream import PROGRAMS, Upstream, UpstreamHost, versions
 from wear import own_file_system
+from write_causes import charge_lines
+from write_trace import traced
 
 SIDES: list[str] = ["martlet", "upstream"]
 PATIENCE_SECONDS: int = 300
@@ -71,13 +73,16 @@ def measure(side: str, options: argparse.Namespace) -> Figures:
         # The window's ends must not cut through a run of the CronJob, which starts each minute.
         if not 15 <= time.time() % 60 <= 55:
             cluster.site.pause((15 - time.time()) % 60)
-        rest = at_rest(cluster.host.meter().watch(options.rest_minutes))
+        run(["sync", "--file-system", cluster.host.disk])
+        with traced(cluster.host.disk) as writes:
+            rest = at_rest(cluster.host.meter().watch(options.rest_minutes, writes.collect))
         cluster.verify()
         rollout = cluster.roll_out(options.pods)
         cluster.verify()
         ledger = cluster.client.ledger
         note(f"all {len(ledger.transfers)} transfers and {len(ledger.files)} files are there")
-    print(*share_lines(rest), sep="\n", flush=True)
+    print(*share_lines(rest), *charge_lines(writes.found, rest.gigabytes_a_day), sep="\n",
+          flush=True)
     return Figures(first_answer, cluster.reboot_seconds, rollout, rest)
 
 

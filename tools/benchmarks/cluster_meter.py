@@ -2,6 +2,7 @@
 
 import os
 import time
+from collections.abc import Callable
 from contextlib import suppress
 from pathlib import Path
 
@@ -63,7 +64,7 @@ class Meter:
             cpu_seconds(self.host), cpu_seconds(self.pods), self.in_pods(),
             written_bytes(self.disk))
 
-    def watch(self, minutes: int) -> list[Sample]:
+    def watch(self, minutes: int, after_sample: Callable[[], None]) -> list[Sample]:
         """Writes the disk's cache back before the first sample, the last, and every period."""
         samples: list[Sample] = []
         run(["sync", "--file-system", self.disk])
@@ -73,4 +74,5 @@ class Meter:
             if second and second % WRITEBACK_SECONDS == 0:
                 run(["sync", "--file-system", self.disk])
             samples.append(self.sample())
+            after_sample()
         return samples
