@@ -50,12 +50,13 @@ class Album:
         self.photos[number] = self.client.clock()
 
     @contextmanager
-    def adding(self) -> Iterator[None]:
-        """Meanwhile a thread adds photos so quickly that copies of different instants disagree."""
+    def adding(self, pause: float = 0.02) -> Iterator[None]:
+        """Meanwhile a thread adds photos, by default so quickly that copies of different instants
+        disagree."""
         is_over = threading.Event()
 
         def work() -> None:
-            while not is_over.wait(0.02):
+            while not is_over.wait(pause):
                 with suppress(NotYet):
                     self.add()
 
