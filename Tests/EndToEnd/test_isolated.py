@@ -327,6 +327,9 @@ class Root(unittest.TestCase):
             answers(80, "one")
         self.assertEqual(host_state()[:3], before[:3])
         wait_for("health", lambda: run([MARTLET, "status", "--name=one"], **self.options))
+        # The long tests also run this on containerd 2, which warns about the keys of 1.x.
+        [log] = self.home.glob(".local/share/martlet/clusters/one/*/containerd.log")
+        self.assertNotRegex(log.read_text(), "unknown key|is deprecated")
         run([MARTLET, "delete", "one"], **self.options)
         self.assertEqual(host_state(), before)
 

@@ -77,6 +77,27 @@ import Testing
     }
 
     @Test(arguments: [
+        ("", "enable_cdi", "bin_dir bin_dirs disable_cgroup enable_cdi root"),
+        ("version = 2", "cni.bin_dir", "bin_dir bin_dirs disable_cgroup enable_cdi root"),
+        ("version = 3", "enable_cdi cni.bin_dir", "bin_dir enable_cdi root"),
+        ("version = 3", "enable_cdi cni.bin_dir cni.bin_dirs", "bin_dirs enable_cdi root"),
+        ("version = 4", "cni.bin_dirs", "bin_dirs root"),
+    ])
+    func `containerd 2 gets no key of another release`(version: String, has: String, gets: String)
+        throws
+    {
+        func settings(_ head: String, _ table: String, _ keys: String) throws -> TOMLSettings {
+            let lines: [String] = keys.split(separator: " ").map { "\(table).\($0) = 1\n" }
+            return try TOMLSettings(head + "\n" + lines.joined(), file: "f")
+        }
+        let all: String = "disable_cgroup enable_cdi cni.bin_dir cni.bin_dirs"
+        let fitted: TOMLSettings = DropIns.fitting(
+            try settings("root = '/r'", Self.cri, all),
+            to: try settings(version, "plugins.'io.containerd.cri.v1.runtime'", has))
+        #expect(fitted.values.keys.compactMap(\.last).sorted().joined(separator: " ") == gets)
+    }
+
+    @Test(arguments: [
         "root = '/other'", "version = 1", "a = b", "a = 'b", "[a", "a = 1 2", "plugins = 1",
         "root.a = 1", "first = 2", "a.SystemdCgroup = true", "\(cri).registry.configs.a.b = 'c'",
         "a = " + String(repeating: "[", count: 40), String(repeating: "a.", count: 40) + "a = 1",

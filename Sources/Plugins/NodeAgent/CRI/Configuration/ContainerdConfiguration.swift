@@ -8,7 +8,9 @@ import Resources
 struct ContainerdConfiguration: Sendable {
     let driver: CgroupDriver
     private let files: ContainerdFiles
+    /// Martlet's settings for all releases of containerd, and those for the installed one.
     private let base: TOMLSettings
+    private let fitted: TOMLSettings
     /// The additions with which a sandbox last started.
     private var accepted: TOMLSettings = TOMLSettings()
     private var onTrial: TOMLSettings?
@@ -19,6 +21,7 @@ struct ContainerdConfiguration: Sendable {
         self.files = files
         driver = CgroupDriver.choose(former: try Self.formerDriver(files))
         base = try TOMLSettings(text, file: files.config).using(driver)
+        fitted = DropIns.fitting(base, to: Self.defaults(of: program))
         if let saved: String = try Files.readTextIfPresent(files.acceptedDropIns) {
             accepted = try DropIns.additions(
                 in: TOMLSettings(saved, file: files.acceptedDropIns), to: base)
@@ -31,6 +34,15 @@ struct ContainerdConfiguration: Sendable {
         } catch {
             refuse("\(error)")
         }
+    }
+
+    /// Empty if the program does not print them. It then gets the settings of all releases, and
+    /// its start shows what is wrong with it.
+    private static func defaults(of program: String) -> TOMLSettings {
+        guard let text: String = try? HostProgram.output(program, ["config", "default"]),
+            let settings: TOMLSettings = try? TOMLSettings(text, file: "containerd config default")
+        else { return TOMLSettings() }
+        return settings
     }
 
     /// Nil for a new node. Every release writes these files, so they also tell of a downgrade.
@@ -72,7 +84,7 @@ struct ContainerdConfiguration: Sendable {
     }
 
     private func text(with additions: TOMLSettings) throws -> String {
-        try base.merging(additions).using(driver).text
+        try fitted.merging(additions).using(driver).text
     }
 
     private func readDropIns() throws -> TOMLSettings {

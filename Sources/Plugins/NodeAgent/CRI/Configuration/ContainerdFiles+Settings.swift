@@ -40,7 +40,7 @@ extension ContainerdFiles {
         \(runcScript.map { "BinaryName = \(JSON.string($0))" } ?? "")
         \(otherHandlers)
         [plugins."io.containerd.grpc.v1.cri".cni]
-        # containerd 2.1 replaces the first with the second. Each release ignores what it lacks.
+        # containerd 2.1 replaces the first with the second. See DropIns.fitting.
         bin_dir = \(JSON.string(plugins))
         bin_dirs = [\(JSON.string(plugins))]
         conf_dir = \(JSON.string(networks))

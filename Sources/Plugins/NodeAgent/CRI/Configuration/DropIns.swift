@@ -55,6 +55,23 @@ package enum DropIns {
         }
     }
 
+    /// Martlet's own settings without those that belong to other releases of containerd, given
+    /// the defaults that this one prints. Only the releases since 2.0 warn about such keys.
+    package static func fitting(_ base: TOMLSettings, to defaults: TOMLSettings) -> TOMLSettings {
+        guard let version = defaults.values[["version"]], version.text != "2" else { return base }
+        var known: Set<[String]> = Set(defaults.values.keys.map { inVersion2($0) })
+        let folder: [String] = cri + ["cni", "bin_dir"]
+        let folders: [String] = cri + ["cni", "bin_dirs"]
+        if known.contains(folders) { known.remove(folder) }
+        let varying: [[String]] = [
+            folder, folders, cri + ["disable_cgroup"], cri + ["enable_cdi"],
+            ["plugins", "io.containerd.cri.v1.images", "use_local_image_pull"],
+        ]
+        var result: TOMLSettings = base
+        for key in varying where !known.contains(key) { result.values[key] = nil }
+        return result
+    }
+
     /// Version 3 has split the CRI plugin. Keys that are new in its `images` part stay there.
     private static func inVersion2(_ key: [String]) -> [String] {
         let rest = Array(key.dropFirst(2))
