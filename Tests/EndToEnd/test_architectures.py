@@ -37,8 +37,8 @@ class ArchitectureTests(unittest.TestCase):
         self.folder = pathlib.Path(self.enterContext(tempfile.TemporaryDirectory()))
 
     @contextlib.contextmanager
-    def cluster(self, architecture, *flags):
-        flags = ["--runtime=process", "--disable=proxy,dns,ingress", *flags]
+    def cluster(self, architecture, *flags, runtime="process"):
+        flags = [f"--runtime={runtime}", "--disable=proxy,dns,ingress", *flags]
         with contextlib.closing(Cluster(replicas=1, flags=flags)) as cluster:
             cluster.up(300, prefix=["sh", "-c", 'shift; exec "$0" "$@"', PROGRAMS[architecture]])
             version = json.loads(cluster.kubectl("get", "--raw", "/version").out)
@@ -101,6 +101,13 @@ class ArchitectureTests(unittest.TestCase):
             with self.cluster("amd64", *flags) as cluster:
                 for name in PROGRAMS:
                     self.read(cluster, name, has_volume)
+
+    def test_simulated_nodes_have_the_programs_architecture(self):
+        for architecture in PROGRAMS:
+            with self.cluster(architecture, runtime="simulated") as cluster:
+                node = cluster.get_json("node", "node-1")
+                self.assertEqual({node["metadata"]["labels"]["kubernetes.io/arch"],
+                                  node["status"]["nodeInfo"]["architecture"]}, {architecture})
 
     def test_an_arm64_member_joins_an_amd64_store_and_leads_it(self):
         members = test_etcd_flags.Members(["--snapshot-count=10"])

@@ -176,6 +176,9 @@ final class LiveNodeGroup {
         guard var profile: NodeProfile = own ?? profiles[name] else { return nil }
         profile.completesNode = marked != nil
         profile.spreadsRenewals = true
+        #if arch(arm64)
+            profile.architecture = "arm64"
+        #endif
         // Renewals are nearly all the work of a large idle cluster. A Lease lasts 40 seconds.
         let clusterSize: Int = max(nodes.count, profiles.count) * LiveNodes.groupCount
         if clusterSize > 1_000 { profile.renewMilliseconds = 20_000 }

@@ -11,6 +11,8 @@ package struct NodeProfile {
     package var address: IPAddress
     package var podRange: IPNetwork
     package var labels: [String: String] = [:]
+    /// The default is fixed, so that a seed gives the same run on every host.
+    var architecture: String = "amd64"
     /// Nil keeps that of the stored Node.
     package var capacity: JSONObject? = NodeProfile.usualCapacity
     /// Whether a stored Node that no agent has reported gets the description that it lacks.

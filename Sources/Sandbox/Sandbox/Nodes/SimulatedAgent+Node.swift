@@ -49,7 +49,7 @@ extension SimulatedAgent {
         let profile: NodeProfile = node.profile
         let usual: [String: String] = [
             "kubernetes.io/hostname": profile.name, "kubernetes.io/os": "linux",
-            "kubernetes.io/arch": "amd64",
+            "kubernetes.io/arch": profile.architecture,
         ]
         for (key, value) in usual.merging(profile.labels, uniquingKeysWith: { $1 })
             .sorted(by: { $0.key < $1.key })
@@ -66,7 +66,7 @@ extension SimulatedAgent {
             ],
             "nodeInfo": [
                 "containerRuntimeVersion": "simulated://1", "kubeletVersion": "v1.36.1+martlet",
-                "operatingSystem": "linux", "architecture": "amd64",
+                "operatingSystem": "linux", "architecture": .string(profile.architecture),
             ],
         ]
     }
