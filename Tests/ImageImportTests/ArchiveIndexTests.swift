@@ -6,7 +6,7 @@ import Testing
     /// Reads an index of these architectures, from an archive that lacks the `absent` blobs.
     private func read(
         _ architectures: [String], absent: Set<String> = [], name: String? = "app:1",
-        extraName: String? = nil
+        extraName: String? = nil, on host: String = "amd64"
     ) throws -> [ImportedImage] {
         var blobs: [String: JSON] = [:]
         for one in architectures {
@@ -23,7 +23,7 @@ import Testing
         var entry: JSON = ["digest": "index"]
         if let name { entry["annotations"] = ["org.opencontainers.image.ref.name": .string(name)] }
         var index = ArchiveIndex(
-            architecture: "amd64", document: { absent.contains($0) ? nil : blobs[$0] },
+            architecture: host, document: { absent.contains($0) ? nil : blobs[$0] },
             holds: { !absent.contains($0) })
         return try index.images(
             in: [entry], extraName: extraName.flatMap { ImageReference($0) }, repository: "import")
@@ -38,6 +38,13 @@ import Testing
         #expect(try read(all).map(\.blobs) == [["amd64", "config-amd64", "layer-amd64"]])
         #expect(try read(all, absent: ["386", "arm64"]).map(\.id) == ["config-amd64"])
         #expect(try read(all, absent: ["layer-amd64", "amd64/v3"]).map(\.id) == ["config-386"])
+    }
+
+    @Test func arm64FallsBackToTheNewestArm() throws {
+        let older: [String] = ["arm/v5", "arm/v7", "arm", "amd64", "arm/v6"]
+        #expect(try read(older, on: "arm64").map(\.id) == ["config-arm/v7"])
+        let all: [String] = older + ["arm64/v9", "arm64/v8"]
+        #expect(try read(all, on: "arm64").map(\.id) == ["config-arm64/v8"])
     }
 
     @Test func everyDigestOnTheWayIsAName() throws {

@@ -71,9 +71,11 @@ package struct ArchiveIndex {
     {
         let all: [Candidate] = try candidates(in: entries, depth: 0)
         let fitting: [Candidate] = platforms.flatMap { platform in
-            // A variant such as amd64/v3 needs more of the processor.
-            all.filter { ($0.platform + "/").hasPrefix(platform + "/") }
-                .sorted { $0.platform < $1.platform }
+            // A variant such as amd64/v3 needs more of the processor. An arm64 processor runs every
+            // variant of arm, so there the newest is the best.
+            all.filter { ($0.platform + "/").hasPrefix(platform + "/") }.sorted {
+                platform == "linux/arm" ? $0.platform > $1.platform : $0.platform < $1.platform
+            }
         }
         guard let best: Candidate = try fitting.first(where: { try $0.blobs.allSatisfy(holds) })
         else {
