@@ -155,6 +155,18 @@ class ImportedImages(PodTools, unittest.TestCase):
         self.assertNotIn("twin", names)
         self.assertEqual(self.note("apart", "apart:1"), "twins")
 
+    def test_built_in_images_of_another_architecture_are_built_again(self):
+        image = version("foreign")
+        other = {"amd64": "arm64", "arm64": "amd64"}[json.loads(image.config)["architecture"]]
+        image.config = json.dumps(json.loads(image.config) | {"architecture": other}).encode()
+        socket = (self.data / "node-1/containerd.sock").readlink()
+        run(["ctr", "-a", str(socket), "-n", "k8s.io", "images", "import",
+             f"--platform=linux/{other}", image.save(self.archive, "martlet.local/busybox:1")])
+        self.restart(self.cluster.nodes)
+        self.create(pod("native", container("cat /note 2>/dev/null || echo none"),
+                        nodeName="node-1"))
+        self.assertEqual(self.output("native"), "none")
+
     def test_later_nodes_find_one_of_several_platforms_by_digest(self):
         image = version("cache")
         files, index = partial_archive(image, "docker.io/library/cache:7")

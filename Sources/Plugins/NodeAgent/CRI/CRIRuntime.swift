@@ -203,15 +203,16 @@ public final class CRIRuntime: ContainerRuntime {
         }
         let imageDirectory: String? = try? await client.imageDirectory()
         state.update { $0.imageDirectory = imageDirectory }
-        guard daemon != nil, let images else {
+        guard let daemon, let images else {
             let ranges: [String] = [network.range, network.ipv6Range].compactMap { $0?.description }
             return try await client.setPodRange(ranges.joined(separator: ","))
         }
         await removeTrials()
         if network.hasMoved { await stopPods(graceMilliseconds: 1_000) }
         try network.makeBridge()
-        let tags: [String] = try await images.list().flatMap(\.tags)
-        if tags.contains(BuiltInImages.sandbox), tags.contains(BuiltInImages.busybox) { return }
+        let present: [RuntimeImage] = try await images.list()
+        let files: ContainerdFiles = daemon.files
+        if try await onThread({ BuiltInImages.areUsable(among: present, in: files) }) { return }
         try await importBuiltInImages(building)
     }
 

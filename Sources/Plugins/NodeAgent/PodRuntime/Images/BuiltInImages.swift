@@ -1,4 +1,4 @@
-import AgentCore
+package import AgentCore
 import Basics
 import Crypto
 import Documents
@@ -22,6 +22,22 @@ package enum BuiltInImages {
             // A dynamically linked program names its loader in its first page.
             guard let head = try? Files.read(path, bytesMax: 4096) else { return false }
             return !head.prefix(4096).contains(Bytes("/ld-".utf8))
+        }
+    }
+
+    /// Whether both images are among `present`, and are for this host's architecture. A data
+    /// directory may come from a host with another one. Blocking.
+    package static func areUsable(among present: [RuntimeImage], in files: ContainerdFiles) -> Bool
+    {
+        let content: String = ContainerdFiles.contentFolder(ofNode: Files.folder(of: files.root))
+        let architecture: String = HostFacts.read(directory: content).architecture
+        return [sandbox, busybox].allSatisfy { name in
+            // An image's id is the digest of its configuration.
+            guard let id: String = present.first(where: { $0.tags.contains(name) })?.id,
+                let bytes: Bytes = try? Files.read(
+                    content + "/blobs/" + id.replacing(":", with: "/"))
+            else { return false }
+            return (try? JSON.parse(bytes))?["architecture"]?.stringValue == architecture
         }
     }
 
