@@ -23,6 +23,18 @@ struct FindingsTests {
         #expect(names(findings(try Shop(edits).view)) == [])
     }
 
+    @Test(arguments: [
+        ("waiting: {reason: ErrImagePull, message: no match for platform in manifest}", true),
+        ("waiting: {reason: ImagePullBackOff, message: no image found in image index}", true),
+        ("waiting: {reason: ErrImagePull, message: not found}", false),
+        ("terminated: {exitCode: 128, reason: StartError, message: exec format error}", true),
+        ("terminated: {exitCode: 128, reason: StartError, message: no such file}", false),
+    ])
+    func anImageOfAnotherArchitectureIsNamed(state: String, isNamed: Bool) throws {
+        let found = findings(try Shop(container("restartCount: 3, state: {\(state)}")).view)
+        #expect(found.map { $0.nextStep.contains("architecture") } == [isNamed])
+    }
+
     @Test func aCertificateExpires() throws {
         #expect(findings(try Shop(Shop.certificate(age: 0)).view).isEmpty)
         #expect(

@@ -13,6 +13,14 @@ extension Examination {
         143: "SIGTERM",
     ]
 
+    /// What containerd, Docker and CRI-O say of an image that lacks the node's platform.
+    private static let architectureFaults: [String] = [
+        "no match for platform", "no matching manifest for", "no image found in",
+    ]
+    private static let architectureAdvice: String =
+        "check that the image is built for the node's architecture, or select another node by "
+        + "its label kubernetes.io/arch"
+
     /// Why a container of an active pod does not start, keep running or become ready.
     func containerTrouble(_ status: CoreV1.ContainerStatus, of pod: Pod, _ obstacles: Obstacles)
         -> PodTrouble?
@@ -37,7 +45,9 @@ extension Examination {
                 detail: status.name, evidence: ["\(waiting.reason): \(waiting.message)"],
                 next: "check the image's name and tag, imagePullPolicy and imagePullSecrets",
                 related: logins, cause: missing.first)
-            if container.imagePullPolicy == "Always",
+            if Self.architectureFaults.contains(where: { waiting.message.contains($0) }) {
+                trouble.next = Self.architectureAdvice
+            } else if container.imagePullPolicy == "Always",
                 view.observations.pods[pod.object.uid]?.presentImages.contains(container.image)
                     == true
             {
@@ -139,7 +149,9 @@ extension Examination {
         {
             return trouble(
                 "CommandFailed", "cannot run its command",
-                next: "check that the image has the command, and that it is executable")
+                next: exit.message.contains("exec format error")
+                    ? Self.architectureAdvice
+                    : "check that the image has the command, and that it is executable")
         }
         if let signal = Self.signals[code] {
             return trouble("Killed", "was ended by \(signal), with code \(code)")
