@@ -26,30 +26,34 @@ import Testing
         return fixture
     }
 
-    @Test func whatAKilledProcessWasReadingIsLetGoOf() async throws {
-        let fixture = try used()
-        await #expect(processExitsWith: .signal(SIGKILL)) { [path = fixture.path as String] in
-            var options = Environment.Options()
-            options.isReadOnly = true
-            let environment = try Environment(path: path, options: options)
-            let read = try environment.beginRead()
-            kill(getpid(), SIGKILL)
-            read.reset()
+    // Exit tests can capture values since Swift 6.3.
+    #if compiler(>=6.3)
+        @Test func whatAKilledProcessWasReadingIsLetGoOf() async throws {
+            let fixture = try used()
+            await #expect(processExitsWith: .signal(SIGKILL)) { [path = fixture.path as String] in
+                var options = Environment.Options()
+                options.isReadOnly = true
+                let environment = try Environment(path: path, options: options)
+                let read = try environment.beginRead()
+                kill(getpid(), SIGKILL)
+                read.reset()
+            }
+            #expect(try growth(fixture) > 1 << 20)
+            try fixture.keyspace.clearDeadReaders()
+            #expect(try growth(fixture) < 1 << 18)
         }
-        #expect(try growth(fixture) > 1 << 20)
-        try fixture.keyspace.clearDeadReaders()
-        #expect(try growth(fixture) < 1 << 18)
-    }
 
-    /// A pipe or a terminal may hold that up for ever.
-    @Test func nothingIsHeldWhileSomethingIsShown() async throws {
-        let fixture = try used()
-        await #expect(processExitsWith: .signal(SIGKILL)) { [path = fixture.path as String] in
-            try KeyspaceInspector(directory: path).keys(.all) { _ in kill(getpid(), SIGKILL) }
+        /// A pipe or a terminal may hold that up for ever.
+        @Test func nothingIsHeldWhileSomethingIsShown() async throws {
+            let fixture = try used()
+            await #expect(processExitsWith: .signal(SIGKILL)) { [path = fixture.path as String] in
+                try KeyspaceInspector(directory: path).keys(.all) { _ in kill(getpid(), SIGKILL) }
+            }
+            await #expect(processExitsWith: .signal(SIGKILL)) { [path = fixture.path as String] in
+                try KeyspaceInspector(directory: path).changes(.all) { _ in kill(getpid(), SIGKILL)
+                }
+            }
+            #expect(try growth(fixture) < 1 << 18)
         }
-        await #expect(processExitsWith: .signal(SIGKILL)) { [path = fixture.path as String] in
-            try KeyspaceInspector(directory: path).changes(.all) { _ in kill(getpid(), SIGKILL) }
-        }
-        #expect(try growth(fixture) < 1 << 18)
-    }
+    #endif
 }

@@ -70,59 +70,62 @@ import Testing
         }
     }
 
-    /// A `martlet-dump` that was killed. Nothing that becomes free from then on is used again until
-    /// it is forgotten.
-    private func leaveReader() async {
-        await #expect(processExitsWith: .signal(SIGKILL)) {
-            [path = fixture.keyspacePath as String] in
-            let stream = try KeyspaceInspector(directory: path).snapshot(clusterID: 7)
-            kill(getpid(), SIGKILL)
-            _ = try stream.next()
-        }
-    }
-
-    private func letAMinutePass() throws {
-        for _ in 0..<1200 {
-            fixture.now = fixture.now.advanced(milliseconds: 50)
-            try fixture.step()
-        }
-    }
-
-    /// The file grows to the end of its map with next to nothing in it.
-    ///
-    /// Large puts come between two looks at it.
-    @Test(arguments: [10, 700_000])
-    func aMapThatAReaderHoldsIsAnAlarmAndNotTheEnd(bytes: Int) async throws {
-        defer { fixture.end() }
-        let keyspace = try #require(fixture.environment.keyspace)
-        func refusalWhileRead() throws -> StoreError? {
-            for _ in 0..<5000 {
-                if let error = try refusal(put(0, bytes: bytes)) { return error }
-                _ = try refusal(.compact(keyspace.revision))
+    // Exit tests can capture values since Swift 6.3.
+    #if compiler(>=6.3)
+        /// A `martlet-dump` that was killed. Nothing that becomes free from then on is used again until
+        /// it is forgotten.
+        private func leaveReader() async {
+            await #expect(processExitsWith: .signal(SIGKILL)) {
+                [path = fixture.keyspacePath as String] in
+                let stream = try KeyspaceInspector(directory: path).snapshot(clusterID: 7)
+                kill(getpid(), SIGKILL)
+                _ = try stream.next()
             }
-            return nil
         }
-        await leaveReader()
-        #expect(try refusalWhileRead() == .noSpace)
-        #expect(keyspace.fileUsage().bytesInUse < 4 << 20)
-        try letAMinutePass()
-        try waitForNoAlarm()
-        #expect(try refusal(put(0, bytes: 10)) == nil)
-    }
 
-    /// What it was reading would not be used again, ever.
-    @Test func aDeadReaderIsForgottenWithinAMinute() async throws {
-        defer { fixture.end() }
-        let keyspace = try #require(fixture.environment.keyspace)
-        func growth() throws -> Int64 {
-            let before = keyspace.fileUsage().bytes
-            for _ in 0..<100 { #expect(try refusal(put(0, bytes: 10)) == nil) }
-            return keyspace.fileUsage().bytes - before
+        private func letAMinutePass() throws {
+            for _ in 0..<1200 {
+                fixture.now = fixture.now.advanced(milliseconds: 50)
+                try fixture.step()
+            }
         }
-        _ = try growth()
-        await leaveReader()
-        #expect(try growth() > 1 << 20)
-        try letAMinutePass()
-        #expect(try growth() < 1 << 18)
-    }
+
+        /// The file grows to the end of its map with next to nothing in it.
+        ///
+        /// Large puts come between two looks at it.
+        @Test(arguments: [10, 700_000])
+        func aMapThatAReaderHoldsIsAnAlarmAndNotTheEnd(bytes: Int) async throws {
+            defer { fixture.end() }
+            let keyspace = try #require(fixture.environment.keyspace)
+            func refusalWhileRead() throws -> StoreError? {
+                for _ in 0..<5000 {
+                    if let error = try refusal(put(0, bytes: bytes)) { return error }
+                    _ = try refusal(.compact(keyspace.revision))
+                }
+                return nil
+            }
+            await leaveReader()
+            #expect(try refusalWhileRead() == .noSpace)
+            #expect(keyspace.fileUsage().bytesInUse < 4 << 20)
+            try letAMinutePass()
+            try waitForNoAlarm()
+            #expect(try refusal(put(0, bytes: 10)) == nil)
+        }
+
+        /// What it was reading would not be used again, ever.
+        @Test func aDeadReaderIsForgottenWithinAMinute() async throws {
+            defer { fixture.end() }
+            let keyspace = try #require(fixture.environment.keyspace)
+            func growth() throws -> Int64 {
+                let before = keyspace.fileUsage().bytes
+                for _ in 0..<100 { #expect(try refusal(put(0, bytes: 10)) == nil) }
+                return keyspace.fileUsage().bytes - before
+            }
+            _ = try growth()
+            await leaveReader()
+            #expect(try growth() > 1 << 20)
+            try letAMinutePass()
+            #expect(try growth() < 1 << 18)
+        }
+    #endif
 }
