@@ -163,7 +163,7 @@ class ImportedImages(PodTools, unittest.TestCase):
         run(["ctr", "-a", str(socket), "-n", "k8s.io", "images", "import",
              f"--platform=linux/{other}", image.save(self.archive, "martlet.local/busybox:1")])
         self.restart(self.cluster.nodes)
-        self.create(pod("native", container("cat /note 2>/dev/null || echo none"),
+        self.create(pod("native", container("cat /note 2>/dev/null || printf none"),
                         nodeName="node-1"))
         self.assertEqual(self.output("native"), "none")
 
