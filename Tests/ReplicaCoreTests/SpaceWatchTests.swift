@@ -72,8 +72,8 @@ import Testing
 
     // Exit tests can capture values since Swift 6.3.
     #if compiler(>=6.3)
-        /// A `martlet-dump` that was killed. Nothing that becomes free from then on is used again until
-        /// it is forgotten.
+        /// A `martlet-dump` that was killed. Nothing that becomes free from then on is used again
+        /// until it is forgotten.
         private func leaveReader() async {
             await #expect(processExitsWith: .signal(SIGKILL)) {
                 [path = fixture.keyspacePath as String] in
