@@ -99,6 +99,30 @@ struct CSIControlTests {
         #expect(attached == ["n2"])
     }
 
+    @Test(arguments: [false, true])
+    mutating func `An attachment goes although its PersistentVolume went first`(_ isHeld: Bool) {
+        addVolume("v")
+        use("v", by: "p", "nodeName: n1")
+        cluster.patch(.node, "n1", "status: {volumesInUse: ['kubernetes.io/csi/d^v']}")
+        let name: String = CSIVolume(driver: "d", handle: "v").attachmentName(node: "n1")
+        if isHeld { cluster.patch(.volumeAttachment, name, "metadata: {finalizers: [a.b/c]}") }
+        cluster.patch(.pod, "p", "status: {phase: Succeeded}")
+        cluster.delete(.persistentVolumeClaim, "v")
+        cluster.settle()
+        cluster.delete(.persistentVolume, "v", in: "")
+        cluster.settle()
+        #expect(cluster.all(.persistentVolume, in: "").isEmpty && attached == ["n1"])
+        cluster.patch(.node, "n1", "status: {volumesInUse: null}")
+        #expect(
+            cluster.get(.volumeAttachment, name, in: "")?.isBeingDeleted == (isHeld ? false : nil))
+    }
+
+    @Test mutating func `An attachment that someone else made needs no PersistentVolume`() {
+        let source: String = "source: {persistentVolumeName: absent}"
+        cluster.add(.volumeAttachment, "other", "spec: {attacher: d, nodeName: n1, \(source)}")
+        #expect(attached == ["n1"])
+    }
+
     @Test mutating func `A shared volume is attached to each node, if its driver attaches`() {
         addVolume("v", mode: "ReadWriteMany")
         for node in ["n1", "n2"] { use("v", by: node, "nodeName: \(node)") }

@@ -9,10 +9,13 @@ import Views
 /// Keeps a VolumeAttachment for each CSI volume on each node whose pods need it. A driver's
 /// external attacher does the attaching.
 ///
-/// The key is the volume's unique name, so that one plan sees all its attachments.
+/// The key is the volume's unique name, so that one plan sees all its attachments. An attachment
+/// whose PersistentVolume is gone is a key of its own.
 struct VolumeAttacher: Reconciler {
     /// How long a node that is not ready can keep a volume that no pod needs there.
     private static let unmountMilliseconds: UInt64 = 360_000
+    /// Of the attachments that this controller makes: `csi-` and a digest.
+    private static let nameLength: Int = 68
     private static let byUniqueName: ObjectIndex = ObjectIndex { cached in
         cached.object.flatMap(CSIVolume.init).map { [$0.uniqueName] } ?? []
     }
@@ -42,7 +45,7 @@ struct VolumeAttacher: Reconciler {
     func observe(
         _ change: Change, in view: borrowing ClusterView, now: WallTime, dirty: inout DirtyKeys
     ) {
-        guard view.count(.persistentVolume) > 0 else { return }
+        guard view.count(.persistentVolume) + view.count(.volumeAttachment) > 0 else { return }
         let object: Object = change.latest
         var (claims, attachments, volumes): ([String], [Object], [Object]) = ([], [], [])
         switch change.kind {
@@ -50,7 +53,9 @@ struct VolumeAttacher: Reconciler {
             claims = [change.old, change.new].compactMap { $0 }.flatMap(VolumeRules.claims).map(
                 \.name)
         case .persistentVolumeClaim: claims = [object.name]
-        case .persistentVolume: volumes = [object]
+        case .persistentVolume:
+            volumes = [object]
+            attachments = view.all(.volumeAttachment, index: Self.byVolume, key: object.name)
         case .volumeAttachment: attachments = [object]
         case .csiDriver:
             volumes = view.all(.persistentVolume).filter { CSIVolume($0)?.driver == object.name }
@@ -63,8 +68,18 @@ struct VolumeAttacher: Reconciler {
                 .persistentVolume, index: VolumeRules.volumeIndex,
                 key: "\(object.namespace)/\(name)")
         }
-        for name in attachments.compactMap(Self.volumeName) {
-            if let volume = view.object(.persistentVolume, "", name) { volumes.append(volume) }
+        for attachment in attachments {
+            guard let name: String = Self.volumeName(of: attachment) else { continue }
+            if let volume: Object = view.object(.persistentVolume, "", name) {
+                volumes.append(volume)
+            } else if change.kind == .volumeAttachment && change.new == nil {
+                // Another PersistentVolume with the same handle may be waiting for the name.
+                volumes += view.all(.persistentVolume).filter {
+                    CSIVolume($0)?.attachmentName(node: attachment.podNode) == attachment.name
+                }
+            } else {
+                dirty.mark(attachment)
+            }
         }
         for volume in volumes.compactMap(CSIVolume.init) {
             dirty.mark(ObjectReference(.persistentVolume, namespace: "", name: volume.uniqueName))
@@ -72,6 +87,9 @@ struct VolumeAttacher: Reconciler {
     }
 
     mutating func reconcile(_ key: ObjectReference, _ context: inout ReconcileContext) -> Plan {
+        if key.kind == .volumeAttachment {
+            return removeOrphan(key, context.view, now: context.now)
+        }
         var plan = Plan()
         let view: ClusterView = context.view
         let waiting: [String: MonotonicTime] = unwantedSince.removeValue(forKey: key.name) ?? [:]
@@ -105,6 +123,29 @@ struct VolumeAttacher: Reconciler {
             attached.append(pod.podNode)
             attach(volume, identity, to: pod.podNode, &plan, &context)
         }
+        return plan
+    }
+
+    /// If a driver has nothing to attach, its attacher sets no finalizers, so a PersistentVolume
+    /// can go before the node reports the unmount. An attachment with a finalizer stays, because
+    /// its attacher cannot detach without the PersistentVolume.
+    private func removeOrphan(_ key: ObjectReference, _ view: ClusterView, now: WallTime) -> Plan {
+        var plan = Plan()
+        guard let attachment: Object = view[key], attachment.finalizers.isEmpty,
+            attachment.name.hasPrefix("csi-"), attachment.name.utf8.count == Self.nameLength,
+            let name: String = Self.volumeName(of: attachment),
+            view.object(.persistentVolume, "", name) == nil
+        else { return plan }
+        if let node: Object = view.object(.node, "", attachment.podNode) {
+            plan.require(node)
+            let driver: String = StorageV1.VolumeAttachment(attachment).spec.attacher
+            let prefix: String = CSIVolume(driver: driver, handle: "").uniqueName
+            for used: String in CoreV1.Node(node).status.volumesInUse where used.hasPrefix(prefix) {
+                let volume = CSIVolume(driver: driver, handle: String(used.dropFirst(prefix.count)))
+                if volume.attachmentName(node: node.name) == attachment.name { return plan }
+            }
+        }
+        plan.delete(attachment, now: now)
         return plan
     }
 
