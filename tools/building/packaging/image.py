@@ -160,7 +160,7 @@ def write_archive(root: Path, path: Path, version: str, architecture: str, level
                                    "org.opencontainers.image.ref.name": name}
         add("oci-layout", encoded({"imageLayoutVersion": "1.0.0"}))
         add("index.json", encoded({"schemaVersion": 2, "manifests": [manifest]}))
-        # Docker before release 25 reads only this.
+        # Docker's classic image store reads only this.
         add("manifest.json", encoded([
             {"Config": place(config), "RepoTags": [name], "Layers": [place(packed)]}]))
 
