@@ -106,7 +106,8 @@ struct CSIControlTests {
         cluster.patch(.node, "n1", "status: {volumesInUse: ['kubernetes.io/csi/d^v']}")
         let name: String = CSIVolume(driver: "d", handle: "v").attachmentName(node: "n1")
         if isHeld { cluster.patch(.volumeAttachment, name, "metadata: {finalizers: [a.b/c]}") }
-        cluster.patch(.pod, "p", "status: {phase: Succeeded}")
+        cluster.delete(.pod, "p", grace: 0)
+        cluster.settle()
         cluster.delete(.persistentVolumeClaim, "v")
         cluster.settle()
         cluster.delete(.persistentVolume, "v", in: "")
