@@ -77,7 +77,8 @@ import WriteAheadLog
         let transaction = try Environment(path: directory.keyspace).beginWrite()
         let table = try transaction.create("meta")
         try unsafe Bytes(name.utf8).withUnsafeBytes { key in
-            let old = unsafe Bytes(try #require(transaction.view.get(key, in: table)))
+            let found = try unsafe transaction.view.get(key, in: table).map { unsafe Bytes($0) }
+            let old = try #require(found)
             try unsafe transaction.changes.delete(key, in: table)
             try unsafe change(old)?.withUnsafeBytes {
                 try unsafe transaction.changes.put(key, $0, in: table)

@@ -236,7 +236,8 @@ import Testing
         let table = try transaction.create("meta")
         let name = Bytes("state".utf8)
         try unsafe name.withUnsafeBytes { name in
-            var state = unsafe Bytes(try #require(transaction.view.get(name, in: table)))
+            let found = try unsafe transaction.view.get(name, in: table).map { unsafe Bytes($0) }
+            var state = try #require(found)
             state[76] ^= 1
             let checksum = CRC32C.checksum(state[4...])
             for index in 0..<4 {
