@@ -11,13 +11,16 @@ import Testing
         var sent = 0
         /// By token: what was committed when the read began.
         var openReads: [UInt64: UInt64] = [:]
+        /// The leader's clock.
+        var now: UInt64 = 0
 
-        init(voters: Int, savesMessages: Bool) {
+        init(voters: Int, savesMessages: Bool, pacing: UInt64 = 0) {
             let membership = Membership(voters: Array(1...UInt64(voters)))
             replicas = membership.voters.map { id in
                 var configuration = Raft.Configuration(
                     id: id, electionTicksMin: 1_000, inflightMessagesMax: 4, seed: 1)
                 configuration.savesMessages = savesMessages
+                configuration.pacingNanoseconds = pacing
                 return TestReplica(configuration, membership: membership)
             }
             replicas[0].raft.campaign()
@@ -69,6 +72,31 @@ import Testing
             drain()
         }
 
+        mutating func wait(_ nanoseconds: UInt64) {
+            now += nanoseconds
+            replicas[0].raft.setClock(now)
+            drain()
+        }
+
+        /// As `settle`, and heeds the leader's deadlines as a shell does.
+        mutating func settleInTime(silent: UInt64 = 0) {
+            settle(silent: silent)
+            while let deadline = replicas[0].raft.pacingDeadline, deadline > now {
+                wait(deadline - now)
+                settle(silent: silent)
+            }
+            #expect(replicas[0].raft.pacingDeadline == nil)
+        }
+
+        /// Writes one after the other, 100 ns apart.
+        mutating func write(_ count: Int) {
+            for _ in 0..<count {
+                wait(100)
+                propose("write")
+                settle()
+            }
+        }
+
         /// Without a tick. Nothing reaches `silent`.
         mutating func settle(silent: UInt64 = 0) {
             repeat {
@@ -84,6 +112,7 @@ import Testing
             for step in UInt64(0)..<400 {
                 let (action, member) = (random.below(6), random.below(replicas.count))
                 let (choice, isLost) = (random.below(1 << 20), random.below(8) == 0)
+                wait(UInt64(choice % 50))
                 switch action {
                 case 0: propose("\(step)")
                 case 1: read(step, at: losing ? 0 : member)
@@ -95,10 +124,10 @@ import Testing
                     }
                 }
             }
-            settle()
+            settleInTime()
             for _ in 0..<(losing ? 3 : 0) {
                 replicas[0].raft.tick()
-                settle()
+                settleInTime()
             }
         }
     }
@@ -107,7 +136,9 @@ import Testing
     func `The same is applied and answered, with no tick unless a message was lost`(
         seed: UInt64, losing: Bool
     ) {
-        var worlds = [true, false].map { World(voters: seed % 3 == 0 ? 5 : 3, savesMessages: $0) }
+        let voters = seed % 3 == 0 ? 5 : 3
+        var worlds = [true, false].map { World(voters: voters, savesMessages: $0) }
+        worlds.append(World(voters: voters, savesMessages: true, pacing: 1000))
         for index in worlds.indices { worlds[index].run(seed: seed, losing: losing) }
         let expected = worlds[1].replicas[0].applied
         #expect(expected.count > 30)
@@ -140,6 +171,52 @@ import Testing
         #expect(world.openReads.isEmpty && !world.replicas[0].raft.isConfirmingReads)
         world.read(3)
         #expect(world.network.map(\.to) == [3])
+    }
+
+    @Test func `Frequent writes reach the follower that the quorum does without in batches`() {
+        var worlds = [0, 1000].map { World(voters: 3, savesMessages: true, pacing: $0) }
+        for index in worlds.indices { worlds[index].write(100) }
+        #expect(worlds[0].replicas[0].applied == worlds[1].replicas[0].applied)
+        #expect(worlds[0].sent == 600 && worlds[1].sent < 240)
+        let lastWrite = worlds[1].now
+        worlds[1].settleInTime()
+        #expect(worlds[1].now <= lastWrite + 1500)
+        #expect(worlds[1].replicas.allSatisfy { $0.applied == worlds[0].replicas[0].applied })
+    }
+
+    @Test func `Writes that are a period apart are not paced`() {
+        var world = World(voters: 3, savesMessages: true, pacing: 100)
+        world.write(10)
+        #expect(world.sent == 60 && world.replicas[0].raft.pacingDeadline == nil)
+    }
+
+    @Test func `The paced follower takes the place of one that falls silent`() {
+        var world = World(voters: 3, savesMessages: true, pacing: 1000)
+        world.write(5)
+        let began = world.now
+        world.propose("unanswered")
+        #expect(world.network.map(\.to) == [2])
+        world.settleInTime(silent: 2)
+        #expect(world.replicas[0].raft.commitIndex == 7 && world.now <= began + 1500)
+        for _ in 0..<3 {
+            world.propose("next")
+            world.settle(silent: 2)
+            #expect(world.replicas[0].raft.commitIndex == world.replicas[0].raft.lastIndex)
+        }
+    }
+
+    @Test(arguments: [1, 2])
+    func `No client of a follower waits for the pacing`(index: Int) {
+        var world = World(voters: 3, savesMessages: true, pacing: 1000)
+        world.write(5)
+        #expect(world.replicas[index].raft.appliedIndex < 6)
+        world.read(1, at: index)
+        world.settle()
+        #expect(world.openReads.isEmpty && world.replicas[index].raft.appliedIndex == 6)
+        world.propose("forwarded")
+        world.replicas[0].raft.awaited(by: UInt64(index + 1))
+        world.settle()
+        #expect(world.replicas[index].raft.appliedIndex == 7)
     }
 
     @Test func `Entries gather while the last ones are synced, unless a follower is done`() {

@@ -27,6 +27,9 @@ extension Raft {
         /// Whether messages are left out that say nothing new, or what another one is about to say.
         /// False only in tests, for comparison.
         public var savesMessages: Bool = true
+        /// While writes follow each other within this time, a member gets at most one append in it
+        /// that nobody waits for. 0 turns that off; otherwise the shell heeds `pacingDeadline`.
+        public var pacingNanoseconds: UInt64 = 0
 
         public init(
             id: UInt64, electionTicksMin: Int = 6, heartbeatTicks: Int = 1,

@@ -39,6 +39,9 @@ struct Progress: Sendable, Hashable {
     private var isProbedInTick: Bool = false
     /// The member's clients wait until it knows that this entry is committed.
     private var awaited: UInt64 = 0
+    /// For `Pacing`: when the last append left, and whether the last commit did without the member.
+    var sentAt: UInt64 = 0
+    var wasLate: Bool = false
     /// See `Raft.conflictingMembers`.
     private(set) var hasConflict: Bool = false
 

@@ -34,6 +34,9 @@ extension Raft {
             return .refused
         }
         appendOwn(entries)
+        if configuration.pacingNanoseconds > 0 {
+            pacing.proposed(at: clock, period: configuration.pacingNanoseconds)
+        }
         return .accepted(firstIndex: first, term: term)
     }
 
@@ -117,5 +120,6 @@ extension Raft {
         guard log.term(reached) == term || Mutant.isOn(.commitsOldTerm) else { return }
         uncommittedBytes -= log.cost(from: log.commit + 1, through: reached)
         log.commit(to: reached)
+        noteLateVoters()
     }
 }

@@ -20,7 +20,7 @@ extension Raft {
     }
 
     /// The time by the shell's clock, which never goes back; told before the inputs of a round.
-    /// Only leases need it.
+    /// Only leases and pacing need it.
     public mutating func setClock(_ nanoseconds: UInt64) {
         clock = max(clock, nanoseconds)
     }

@@ -3,7 +3,9 @@ import Basics
 extension Raft {
     /// Sends every member what it lacks, as far as its window allows and one Ready takes.
     mutating func sendAppends(postponing: Bool = true) {
-        for slot in peers.indices where !postponing || !mayPostponeAppend(slot) {
+        pacing.deadline = nil
+        for slot in peers.indices {
+            if postponing, mayPostponeAppend(slot) || holdsAppend(slot) { continue }
             guard hasCommittedInTerm || !isPlainLearner(peers[slot].id) else { continue }
             var bytes = 0
             while bytes < configuration.readyBytesMax,
@@ -73,6 +75,7 @@ extension Raft {
                 from: peer.next, through: log.lastIndex, bytesMax: configuration.messageBytesMax)
         }
         peers[slot].sent(entries, commit: log.commit)
+        if clock < pacing.busyUntil { peers[slot].sentAt = clock }
         let body = Message.Body.append(
             prevIndex: peer.next - 1, prevTerm: prevTerm, entries: entries, commit: log.commit)
         send(body, to: peer.id)

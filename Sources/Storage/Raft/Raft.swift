@@ -28,7 +28,7 @@ public struct Raft: Sendable, Hashable {
     var log: RaftLog
 
     // Elections
-    /// The shell's clock in nanoseconds, for leases only.
+    /// The shell's clock in nanoseconds, for leases and pacing only.
     var clock: UInt64 = 0
     /// Ticks since any leader was heard of, or since the start; for leases only.
     var ticksSinceHeard = 0
@@ -54,6 +54,7 @@ public struct Raft: Sendable, Hashable {
     var disk = DiskWatch()
     var reads = ReadBatches()
     var lease = ReadLease()
+    var pacing: Pacing = Pacing()
 
     // Follower only
     var forwarded: [ForwardedRead] = []

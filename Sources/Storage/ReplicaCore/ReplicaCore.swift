@@ -114,14 +114,18 @@ public final class ReplicaCore {
         settings.hasReadLeases ? electionTicks * settings.heartbeatMilliseconds * 500_000 : 0
     }
 
+    private static let pacingNanoseconds: UInt64 = 2_000_000
+
     func raftConfiguration() -> Raft.Configuration {
-        Raft.Configuration(
+        var configuration = Raft.Configuration(
             id: memberID, electionTicksMin: Int(electionTicks), heartbeatTicks: 1,
             inflightMessagesMax: settings.inflightMessagesMax,
             inflightBytesMax: settings.inflightBytesMax,
             messageBytesMax: settings.messageBytesMax,
             uncommittedBytesMax: settings.uncommittedBytesMax, leaseNanoseconds: leaseNanoseconds,
             seed: settings.seed ^ memberID)
+        configuration.pacingNanoseconds = Self.pacingNanoseconds
+        return configuration
     }
 
     /// Before the first round.
@@ -139,7 +143,9 @@ public final class ReplicaCore {
 
     /// When the next round is due if nothing comes in before.
     public var nextRound: MonotonicTime {
-        hasMore ? now : clock.nextTick.advanced(milliseconds: slack + rest)
+        guard !hasMore else { return now }
+        let tick: MonotonicTime = clock.nextTick.advanced(milliseconds: slack + rest)
+        return min(tick, MonotonicTime(nanoseconds: raft?.pacingDeadline ?? .max))
     }
 
     private var rest: UInt64 {
