@@ -38,7 +38,9 @@ extension ReplicaCore {
     private func begin(_ ready: Ready) {
         // Before anything leaves for a new member.
         if isAlone, raft?.leadsAlone != true { setAlone(false) }
-        // The log goes first: its sync runs while the rest of this happens.
+        // A follower's sync ends later than the one here, so appends go first. Both run while the
+        // rest of this happens.
+        environment.send(ready.messages)
         if let mark = ready.mark {
             environment.log(
                 .write(
@@ -46,14 +48,17 @@ extension ReplicaCore {
                         hardState: ready.hardState, entries: ready.entries, mark: mark,
                         messages: ready.messagesAfterPersist)))
         }
-        environment.send(ready.messages)
         for parting in ready.partings { explain(parting) }
         if let change = ready.leaderChange { leaderChanged(change) }
     }
 
     /// - Parameter commands: of `ready.committed`; nil for a change of members.
     func finish(_ ready: Ready, _ commands: [Command?]) throws(ReplicaFailure) {
-        if !ready.committed.isEmpty { try apply(ready.committed, commands) }
+        if !ready.committed.isEmpty {
+            // One wake-up brings a client both its events and its answers.
+            try WakeBatch.whole { () throws(ReplicaFailure) in try apply(ready.committed, commands)
+            }
+        }
         if let meta = ready.snapshotToInstall { install(meta, keepsLog: ready.keepsLog) }
         for read in ready.entriesToRead {
             environment.readLog(read, through: (raft?.firstIndex ?? 1) - 1)
@@ -130,7 +135,7 @@ extension ReplicaCore {
             noteCurrent(own.index)
             resumeServiceIfCurrent()
         }
-        if WakeBatch.whole({ answer(batch, results) }) { expireLeases() }
+        if answer(batch, results) { expireLeases() }
         if divergence != nil { waiting.skipped(through: last.index) }
         if last.term > termBefore, !Mutant.isOn(.lostWritesForgotten) {
             repeatWrites(before: last.term)

@@ -102,8 +102,10 @@ final class PeerLink: Sendable {
     var isUp: Bool { state.withLock { $0.channel != nil } }
 
     /// Queues whole frames; false if they were dropped.
+    ///
+    /// - Parameter isUrgent: On the event loop they are written now, and not with what follows.
     @discardableResult
-    func send(_ frames: Bytes) -> Bool {
+    func send(_ frames: Bytes, isUrgent: Bool = false) -> Bool {
         let (isTaken, mustSchedule) = state.withLock { state -> (Bool, Bool) in
             let queued = state.pendingBytes + state.writingBytes
             guard state.channel != nil, queued == 0 || queued + frames.count < Self.queuedBytesMax
@@ -113,7 +115,11 @@ final class PeerLink: Sendable {
             return (true, !state.isFlushScheduled)
         }
         if isTaken { metrics.sentBytes.add(frames.count) } else { metrics.sentFailures.add() }
-        if mustSchedule { loop.run { self.flush() } }
+        if isUrgent, eventLoop.inEventLoop {
+            flush()
+        } else if mustSchedule {
+            loop.run { self.flush() }
+        }
         return isTaken
     }
 
@@ -125,7 +131,7 @@ final class PeerLink: Sendable {
             state.pendingBytes = 0
             return (state.channel, state.pending)
         }
-        guard let channel else { return }
+        guard let channel, !pending.isEmpty else { return }
         // Nearly always: counting until it is written would cost a promise, and bound nothing.
         if pending.count == 1, pending[0].count <= Self.pieceBytesMax, channel.isWritable {
             state.withLock { $0.writingBytes = max(0, $0.writingBytes - pending[0].count) }

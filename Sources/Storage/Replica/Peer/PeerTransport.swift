@@ -260,7 +260,10 @@ final class PeerTransport: Sendable {
             for message in messages where message.to == link.member.id {
                 PeerFrame.append(.message, to: &writer) { message.encode(to: &$0) }
             }
-            if writer.count > 0 { link.send(writer.bytes) }
+            guard writer.count > 0 else { continue }
+            link.send(
+                writer.bytes,
+                isUrgent: messages.contains { $0.to == link.member.id && $0.entryBytes > 0 })
         }
     }
 
