@@ -115,6 +115,44 @@ import Testing
         #expect(try KeyspaceScan(directory: fixture.path).verify().records == 400)
     }
 
+    @Test func partsThatHardlyShrinkStayPlainAndLaterTextIsPacked() throws {
+        let fixture = try Fixture {
+            $0.packing = .eager
+            $0.packing.deltas = DeltaRules()
+        }
+        var random = SeededRandom(seed: 5)
+        // Each chunk would shrink by a tenth.
+        let dense = (0..<8).flatMap { _ in
+            (0..<900).map { _ in UInt8(33 + random.below(90)) } + Bytes(repeating: 32, count: 100)
+        }
+        let value = String(decoding: dense, as: UTF8.self) + String(repeating: "text", count: 5000)
+        for key in ["/registry/a", "/registry/b", "newest"] { try fixture.put(key, value) }
+        let all = fixture.keyspace.range(RangeRequest(.all))
+        while try fixture.keyspace.packStep() {}
+        #expect(fixture.keyspace.range(RangeRequest(.all)) == all)
+        fixture.keyspace.stop()
+        #expect(try nodes("packed", fixture).map { $0.key[15] } == Bytes(4...14) + Bytes(4...14))
+    }
+
+    @Test(arguments: UInt64(0)..<8)
+    func samplingTriesFewDenseChunksAndMissesFewOthers(seed: UInt64) {
+        var (random, sampler) = (SeededRandom(seed: seed), PackingSampler())
+        /// The number of chunks that were tried.
+        func scan(records: Int, chunks: Int, packedBytes: Int) -> Int {
+            (0..<records * chunks).count { number in
+                guard sampler.tries(beginsRecord: number % chunks == 0) else { return false }
+                #expect(sampler.accepts(packedBytes: packedBytes, of: 2000) == (packedBytes < 1501))
+                return true
+            }
+        }
+        for _ in 0..<20 {
+            _ = scan(records: 1 + random.below(2), chunks: 1 + random.below(9), packedBytes: 1501)
+            #expect(scan(records: 5, chunks: 2, packedBytes: 1500) == 10)
+        }
+        #expect(scan(records: 1000, chunks: 1 + random.below(4), packedBytes: 1900) < 80)
+        #expect(scan(records: 100, chunks: 2, packedBytes: 500) >= 200 - 63)
+    }
+
     /// Stored chunks refer to it.
     @Test func theDictionaryIsThatOfFormat5() {
         #expect(PackingDictionary.bytes.count == 9254)

@@ -1,5 +1,6 @@
 package import Basics
 import CZstd
+import Glibc
 
 /// A value of the table `packed`: a checksum, and a chunk of `records` as a Zstandard frame.
 ///
@@ -29,8 +30,11 @@ package enum PackedChunk {
     nonisolated(unsafe) private static let forUnpacking: OpaquePointer? = unsafe ZSTD_createDDict(
         PackingDictionary.bytes, PackingDictionary.bytes.count)
 
-    /// Nil unless the result needs no overflow page and unpacks to the same bytes.
-    static func pack(_ chunk: UnsafeRawBufferPointer, under key: UnsafeRawBufferPointer) -> Bytes? {
+    /// Nil unless the result's length is accepted, and it unpacks to the same bytes.
+    static func pack(
+        _ chunk: UnsafeRawBufferPointer, under key: UnsafeRawBufferPointer,
+        accepts: (Int) -> Bool
+    ) -> Bytes? {
         let start: Int = RecordHeader.checksumBytes
         let room: Int = start + ZSTD_compressBound(chunk.count)
         let packed = unsafe Bytes(unsafeUninitializedCapacity: room) { buffer, count in
@@ -47,9 +51,11 @@ package enum PackedChunk {
             unsafe raw.storeBytes(of: sum, as: UInt32.self)
             count = start + length
         }
-        guard packed.count <= RecordHeader.chunkBytesMax else { return nil }
-        let again: Bytes? = unsafe withRaw(packed) { unsafe unpack($0, under: key) }
-        return unsafe again == Bytes(chunk) ? packed : nil
+        guard accepts(packed.count),
+            let again: Bytes = unsafe withRaw(packed, { unsafe unpack($0, under: key) }),
+            again.count == chunk.count, let plain = chunk.baseAddress
+        else { return nil }
+        return unsafe memcmp(again, plain, again.count) == 0 ? packed : nil
     }
 
     /// Nil if the value is damaged, or is not a packed chunk.

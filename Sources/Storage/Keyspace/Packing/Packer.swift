@@ -87,7 +87,7 @@ final class Packer: Sendable {
             if case .stopped = inner.phase { return }
             inner.phase = phase
             if case .wanted = phase, inner.thread == nil {
-                inner.thread = OSThread.start("packer") { self.run() }
+                inner.thread = OSThread.start("packer", .background) { self.run() }
             }
         }
     }
@@ -139,8 +139,10 @@ extension Keyspace {
         do throws(KeyspaceError) {
             return try packer.step(revision: revision, allowsDeltas: allowsDeltas) {
                 batch throws(KeyspaceError) in
-                try change(loadsPrevious: false) { applier throws(KeyspaceError) in
-                    try applier.move(batch)
+                for part in batch.parts {
+                    try change(loadsPrevious: false) { applier throws(KeyspaceError) in
+                        try applier.move(part)
+                    }
                 }
             }
         } catch {

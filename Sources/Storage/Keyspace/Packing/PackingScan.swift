@@ -34,16 +34,32 @@ struct PackingScan: Sendable {
         var deltas: [DeltaScan.Replacement] = []
         /// The step ended at its limit, and the next one may find more.
         var hasMore: Bool = false
+
+        /// The same in the same order, for several transactions. LMDB keeps the pages that one has
+        /// freed in one list, and every later commit rewrites what is left of that list.
+        var parts: [Batch] {
+            var (parts, bytes): ([Batch], Int) = ([Batch()], 0)
+            for replacement in deltas {
+                if bytes >= PackingScan.partBytes { (parts, bytes) = (parts + [Batch()], 0) }
+                parts[parts.count - 1].deltas.append(replacement)
+                bytes += Int(replacement.delta.header.valueBytes)
+            }
+            parts[parts.count - 1].chunks = chunks
+            return parts
+        }
     }
 
     /// What a chunk that is passed over counts towards a step.
     private static let skippedBytes: Int = 64
+    /// Of the values that the deltas of one transaction replace.
+    private static let partBytes: Int = 512 << 10
 
     private let rules: PackingRules
     /// The key of the last chunk that was looked at.
     private var last: Bytes?
     /// Whether the rules name that chunk's record.
     private var isWanted: Bool = true
+    private var sampler: PackingSampler = PackingSampler()
     private var deltaScan: DeltaScan
     /// Deltas have been made up to this revision.
     private(set) var deltasDoneAt: Int64 = 0
@@ -96,12 +112,16 @@ struct PackingScan: Sendable {
             let content = unsafe entry.value.dropFirst(RecordHeader.bytes)
             isWanted = rules.prefixes.contains { unsafe content.starts(with: $0) }
         }
-        guard isWanted else { return Self.skippedBytes }
-        guard unsafe StateView.isIntact(entry.value, key) else { throw StateView.damaged(key) }
-        if let packed: Bytes = unsafe PackedChunk.pack(entry.value, under: entry.key) {
-            batch.chunks.append((unsafe Bytes(entry.key), packed))
+        guard isWanted, sampler.tries(beginsRecord: key.chunk == 0) else {
+            return Self.skippedBytes
         }
-        return max(Self.skippedBytes, unsafe entry.value.count)
+        guard unsafe StateView.isIntact(entry.value, key) else { throw StateView.damaged(key) }
+        let plainBytes: Int = unsafe entry.value.count
+        let packed: Bytes? = unsafe PackedChunk.pack(entry.value, under: entry.key) {
+            sampler.accepts(packedBytes: $0, of: plainBytes)
+        }
+        if let packed { batch.chunks.append((unsafe Bytes(entry.key), packed)) }
+        return max(Self.skippedBytes, plainBytes)
     }
 }
 

@@ -234,13 +234,16 @@ extension StateView {
     ) throws(KeyspaceError) {
         let total = unsafe first.loadUnaligned(as: RecordHeader.self).contentBytes
         var offset = unsafe Self.take(first, from: RecordHeader.bytes, at: 0, range, &hash, visit)
+        guard offset < range.upperBound else { return }
+        var chunks = unsafe ChunkRun(try cursor(tables.records))
         var number: UInt32 = 0
         while offset < range.upperBound {
             number += 1
             let key = RecordKey(recordKey.position, chunk: number, isDelta: recordKey.isDelta)
             let start = RecordHeader.checksumBytes
             let expected = min(total - offset, RecordHeader.laterContentBytes) + start
-            let end: Int? = unsafe try withChunk(key) { chunk throws(KeyspaceError) in
+            let plain = unsafe try chunks.find(key)
+            let end: Int? = unsafe try withChunk(key, plain: plain) { chunk throws(KeyspaceError) in
                 guard chunk.count == expected, unsafe Self.isIntact(chunk, key) else {
                     throw Self.damaged(key)
                 }

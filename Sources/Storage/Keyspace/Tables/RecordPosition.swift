@@ -24,7 +24,7 @@ package struct RecordPosition: Sendable, Hashable, Comparable {
 
 /// Key of the record table: position and chunk number, big-endian, so that records sort by
 /// position. 16 bytes.
-package struct RecordKey: BitwiseCopyable {
+package struct RecordKey: BitwiseCopyable, Equatable {
     private let revisionBigEndian: Int64
     private let subBigEndian: UInt32
     private let chunkBigEndian: UInt32
