@@ -28,6 +28,11 @@ API_CLIENTS = 8
 API_SERVER_ROW = "kube-apiserver, the store's CPU ms per write"
 
 
+def fill_objects(peer: Peer, objects: int) -> None:
+    for size in SIZES:
+        load(peer, "kubernetes", 1, 8, 3_600_000, keys=objects, requests=objects, value_bytes=size)
+
+
 def measure_loads(table: Table, peer: Peer, objects: int, milliseconds: int) -> None:
     for size in SIZES:
         for in_flight in IN_FLIGHT:
@@ -137,9 +142,7 @@ def run(table: Table, members: int, rounds: int, milliseconds: int, scale: float
     with ExitStack() as stack:
         peers = [stack.enter_context(closing(Peer(kind, members, has_tls=True))) for kind in KINDS]
         for peer in peers:
-            for size in SIZES:
-                load(peer, "kubernetes", 1, 8, 3_600_000, keys=objects, requests=objects,
-                     value_bytes=size)
+            fill_objects(peer, objects)
         for _ in range(rounds):
             for peer in peers:
                 measure_loads(table, peer, objects, milliseconds)

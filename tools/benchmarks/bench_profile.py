@@ -3,12 +3,16 @@
 import os
 import re
 import shutil
+import signal
 import subprocess
 import sys
 import tempfile
 import time
+from collections.abc import Callable, Iterator
+from contextlib import closing, contextmanager
 
 import bench_store
+from bench_kubernetes import IN_FLIGHT, OBJECTS, SIZES, fill_objects
 from bench_load import filled, h2load, load
 from bench_peer import BINARIES, Peer, cpu_of_children
 from wire import field, put
@@ -17,6 +21,8 @@ from wire import field, put
 # ours, or NIO, which is linked in as Swift's runtime is.
 PARTS = (
     ("kernel", re.compile(r"kernel|vdso")),
+    ("TLS", re.compile(r"BoringSSL|NIOSSL")),
+    ("copies", re.compile(r"mem(move|cpy)")),
     ("nghttp2", re.compile(r"nghttp2")),
     ("Swift runtime", re.compile(r"libswift|martlet *;.*\] (_?swift_|swift::|\$sS|\$ss)")),
     ("allocator", re.compile(r"jemalloc")),
@@ -25,6 +31,8 @@ PARTS = (
     ("zstd", re.compile(r"libzstd")),
 )
 KEY = b"/bench/000000000"
+TRACING = "/sys/kernel/tracing"
+COUNTED = {"raw_syscalls:sys_enter": "system calls", "context-switches": "thread hand-overs"}
 
 
 def loads(milliseconds):
@@ -64,6 +72,41 @@ def loads(milliseconds):
     ]
 
 
+def kubernetes_loads(milliseconds: int) -> list[tuple[str, Callable[[Peer], int]]]:
+    def once(size: int, in_flight: int) -> Callable[[Peer], int]:
+        return lambda peer: load(peer, "kubernetes", 1, in_flight, milliseconds, keys=OBJECTS,
+                                 value_bytes=size)["requests"]
+
+    return [(f"update of {size // 1024} KiB over TLS, {in_flight} in flight", once(size, in_flight))
+            for size in SIZES for in_flight in IN_FLIGHT]
+
+
+@contextmanager
+def perf(peer: Peer, *arguments: str) -> Iterator[None]:
+    """Has perf follow the servers meanwhile."""
+    with subprocess.Popen(["perf", *arguments, "-p", ",".join(map(str, peer.pids()))],
+                          stdout=subprocess.DEVNULL, stderr=subprocess.DEVNULL) as process:
+        try:
+            time.sleep(0.5)
+            yield
+        finally:
+            process.send_signal(signal.SIGINT)
+
+
+def counts(peer: Peer, run: Callable[[Peer], int]) -> str:
+    """The system calls and the thread hand-overs of all members, for one request."""
+    if not os.path.ismount(TRACING):
+        subprocess.run(["mount", "-t", "tracefs", "tracefs", TRACING], check=True)
+    with tempfile.NamedTemporaryFile("r") as file:
+        with perf(peer, "stat", "-x", ";", "-o", file.name, "-e", ",".join(COUNTED)):
+            requests = run(peer)
+        found = {event: number for number, event
+                 in re.findall(r"^(\d+);;([^;]+);", file.read(), re.MULTILINE)}
+    if missing := COUNTED.keys() - found.keys():
+        sys.exit(f"perf cannot count {', '.join(sorted(missing))}")
+    return ", ".join(f"{int(found[event]) / requests:.3g} {name}" for event, name in COUNTED.items())
+
+
 def report(data):
     """Share, thread, library and function, a line each, of what perf recorded."""
     return subprocess.run(
@@ -101,15 +144,8 @@ def one(peer, name, run):
     count = run(peer)
     wall = time.monotonic() - begun
     servers, generator = peer.cpu_seconds() - servers, cpu_of_children() - generator
-    perf = subprocess.Popen(
-        ["perf", "record", "-q", "-F", "500", "-o", data, "-p", ",".join(map(str, peer.pids()))],
-        stdout=subprocess.DEVNULL, stderr=subprocess.DEVNULL)
-    try:
-        time.sleep(0.5)
+    with perf(peer, "record", "-q", "-F", "500", "-o", data):
         run(peer)
-    finally:
-        perf.terminate()
-        perf.wait()
     try:
         parts, threads = shares(report(data))
     finally:
@@ -118,6 +154,7 @@ def one(peer, name, run):
         f"{name}: servers {1e6 * servers / count:.3g} us CPU, generator {1e6 * generator / count:.3g} us;"
         f" busy {100 * (servers + generator) / wall / os.cpu_count():.0f} % of the machine; if servers"
         f" cost nothing, {(servers + generator) / max(generator, 1 / bench_store.TICKS):.1f} times as many requests")
+    bench_store.say(f"  each: {counts(peer, run)}")
     bench_store.say(f"  by part: {text(parts)}")
     bench_store.say(f"  by thread: {text(threads)}")
 
@@ -135,6 +172,10 @@ def run(arguments):
             one(peer, name, load_once)
     finally:
         peer.close()
+    with closing(Peer(arguments.kind, arguments.replicas, arguments.binary, has_tls=True)) as peer:
+        fill_objects(peer, OBJECTS)
+        for name, load_once in kubernetes_loads(arguments.milliseconds):
+            one(peer, name, load_once)
     if arguments.record:
         bench_store.record()
 
