@@ -38,6 +38,11 @@ class VerdictTests(unittest.TestCase):
         self.assertEqual(judge(range(24), limit=23), Verdict.BELOW_LIMIT)
         self.assertEqual(judge(range(24), limit=22), Verdict.GROWS)
 
+    def test_the_known_growth_of_containerd_excuses_no_faster_one(self):
+        self.assertEqual(judge(range(0, 48, 2), known_growth=2), Verdict.CONTAINERD)
+        self.assertEqual(judge(range(0, 72, 3), known_growth=2), Verdict.GROWS)
+        self.assertEqual(judge([0] * 21 + [99] * 3, known_growth=2), Verdict.NOT_KNOWN)
+
     def test_noise_neither_makes_a_leak_nor_hides_one(self):
         for seed in range(200):
             chance = random.Random(seed)

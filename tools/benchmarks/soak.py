@@ -17,7 +17,7 @@ from cluster import ROOT
 from real_record import put_block
 from scale_record import source_of
 from soak_cluster import SoakCluster
-from soak_gauges import LIMITS, SLACK, look_up
+from soak_gauges import KNOWN_GROWTH, LIMITS, SLACK, look_up
 from soak_loads import LOADS, prepare
 from soak_verdict import ROUNDS_MIN, Verdict, growth, judge, thirds
 
@@ -48,7 +48,8 @@ def report(rounds: list[Counter[str]], shows_all: bool) -> tuple[str, bool]:
     verdicts: Counter[Verdict] = Counter()
     for gauge in sorted({gauge for one in rounds for gauge in one}):
         samples = [one[gauge] for one in rounds]
-        verdict = judge(samples, look_up(SLACK, gauge) or 0, look_up(LIMITS, gauge))
+        verdict = judge(samples, look_up(SLACK, gauge) or 0, look_up(LIMITS, gauge),
+                        look_up(KNOWN_GROWTH, gauge))
         verdicts[verdict] += 1
         has_moved = verdict != Verdict.LEVEL and len(set(samples)) > 1
         if shows_all or has_moved or gauge.endswith("private KiB"):

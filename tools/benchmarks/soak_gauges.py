@@ -24,6 +24,8 @@ LIMITS: dict[str, int] = {
     r"KiB in DATA/replica-N/log": 193 << 10, r"files in DATA/replica-N/log": 5,
     # Each file is written anew once 1 MiB has been appended.
     r"KiB in DATA/.*/last-known, the largest file": 1100}
+# Likewise, for one round: containerd keeps the name of each image layer that it has collected.
+KNOWN_GROWTH: dict[str, int] = {r"KiB in DATA/node-N/containerd, its database": 2}
 # tools/isolated gives each run its own.
 HOST_FOLDERS: list[str] = ["/run/martlet", "/run/netns", "/var/log", "/var/lib/kubelet"]
 
@@ -77,6 +79,8 @@ def of_files(top: str, label: str) -> Counter[str]:
                 if group.endswith("/last-known"):
                     largest = f"KiB in {label}/{group}, the largest file"
                     gauges[largest] = max(gauges[largest], size)
+                elif path.match("io.containerd.metadata.v1.bolt/meta.db"):
+                    gauges[f"KiB in {label}/{group}, its database"] += size
                 else:
                     gauges[f"KiB in {label}/{group}"] += size
                 gauges[f"files in {label}/{group}"] += 1

@@ -10,12 +10,13 @@ ROUNDS_MIN: int = 12
 class Verdict(enum.Enum):
     GROWS = "grows"
     NOT_KNOWN = "not known"
+    CONTAINERD = "containerd's known growth"
     BELOW_LIMIT = "below its limit"
     LEVEL = "level"
 
     @property
     def passes(self) -> bool:
-        return self in (Verdict.LEVEL, Verdict.BELOW_LIMIT)
+        return self in (Verdict.LEVEL, Verdict.BELOW_LIMIT, Verdict.CONTAINERD)
 
 
 def thirds(samples: Sequence[int]) -> tuple[Sequence[int], Sequence[int], Sequence[int]]:
@@ -30,8 +31,10 @@ def growth(samples: Sequence[int]) -> float:
     return (median(last) - median(middle)) / len(last)
 
 
-def judge(samples: Sequence[int], slack: int = 0, limit: int | None = None) -> Verdict:
-    """A rise of up to `slack` is noise. `limit` is where the product cuts the gauge back."""
+def judge(samples: Sequence[int], slack: int = 0, limit: int | None = None,
+          known_growth: int | None = None) -> Verdict:
+    """A rise of up to `slack` is noise. `limit` is where the product cuts the gauge back, and
+    `known_growth` is the most that a known leak of containerd's adds in a round."""
     if len(samples) < ROUNDS_MIN:
         return Verdict.NOT_KNOWN
     first, middle, last = thirds(samples)
@@ -44,6 +47,8 @@ def judge(samples: Sequence[int], slack: int = 0, limit: int | None = None) -> V
         return Verdict.LEVEL
     if limit is not None and max(samples) <= limit:
         return Verdict.BELOW_LIMIT
+    if known_growth is not None and max(last) - min(middle) <= known_growth * 2 * len(last):
+        return Verdict.CONTAINERD
     # A single step may be a table that has doubled, or the first of many.
     is_steady = median(first) < median(middle) < median(last)
     return Verdict.GROWS if is_steady else Verdict.NOT_KNOWN
