@@ -15,6 +15,7 @@ from cluster import BENCH_ENVIRONMENT, ROOT
 sys.path.append(str(ROOT / "tools/benchmarks"))
 import headline
 import other_work
+from bench_kubernetes import API_SERVER_ROW
 from bench_table import Table
 from figures import Figure, Figures
 from headline_record import STORE_ROWS, record
@@ -30,6 +31,8 @@ def play_part(command, cwd):
         table = Table()
         rows = [("watch" if "watch" in row else "throughput", row, 6000)
                 for row in STORE_ROWS.values()]
+        rows += [("kubernetes", f"load {ours}, requests/s", ours) for ours in (5000, 3000, 8000)]
+        rows.append(("kubernetes", API_SERVER_ROW, 500))
         for section, row, ours in [*rows, ("heat", "best", 9000), ("heat", "worst", 1000)]:
             table.section = section
             for kind, value in (("martlet", ours), ("etcd", 2000)):
@@ -69,8 +72,9 @@ class HeadlineTests(unittest.TestCase):
             self.assertNotIn(old, readme)
         for page, texts in {
             "README.md": ["| cluster | 0.5 s | upstream | 2 s |",
-                          "three members | 6,000 | etcd 3.6.99 | 2,000 |",
-                          "worst of 2 mixed loads | 1,000 | etcd 3.6.99 | 2,000 |"],
+                          "| load 5000 (median of 3 loads) | 5,000 a second | etcd 3.6.99 |",
+                          "| load 3000 (worst of 3 loads) | 3,000 a second |",
+                          "kube-apiserver | 500 ms | etcd 3.6.99 | 2,000 ms |"],
             "docs/performance/cluster.md": ["| cluster | 0.5 s | 2 s | 0.25x |",
                                             "| memory | 1,234 MB | 0 MB |  |"],
             "docs/PERFORMANCE.md": [

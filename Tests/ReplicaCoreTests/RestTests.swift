@@ -33,6 +33,19 @@ import Testing
         #expect(try sleep(fixture) == 50)
     }
 
+    @Test func `A leader wakes before its tick for an append that it has held`() throws {
+        let fixture = try idleLeader { _ in }
+        for index in UInt64(2)...4 {
+            try fixture.step([fixture.write(.compact(1))])
+            try fixture.acknowledge()
+            #expect(fixture.core.raft?.commitIndex == index)
+        }
+        #expect(fixture.core.raft?.progress.map(\.next) == [5, 4])
+        #expect(try sleep(fixture) == 3)
+        #expect(fixture.core.raft?.progress.map(\.next) == [5, 5])
+        #expect(try sleep(fixture) > 3)
+    }
+
     @Test func `Not with read leases or a short election timeout`() throws {
         #expect(try sleep(idleLeader { $0.hasReadLeases = true }) == 50)
         #expect(try sleep(idleLeader { $0.electionMilliseconds = 250 }) == 50)
