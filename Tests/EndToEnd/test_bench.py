@@ -211,7 +211,7 @@ class ProfileTests(unittest.TestCase):
     def test_what_is_the_programs_own_is_told_from_the_runtime(self):
         parts, threads = bench_profile.shares(self.REPORT)
         self.assertEqual(parts, {"Swift runtime": 50, "our code and NIO": 5, "kernel": 25,
-                                 "C library": 20})
+                                 "copies": 20})
         self.assertEqual(threads, {"event loops": 50, "replica": 30, "log": 20})
 
 
