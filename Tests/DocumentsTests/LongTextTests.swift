@@ -44,6 +44,19 @@ import Testing
     }
 }
 
+@Test func `Any byte at any place of a block of base64 is read as by the plain code`() throws {
+    var random = SeededRandom(seed: 113)
+    for place in 0..<64 {
+        var text = Bytes(Base64.encode((0..<96).map { _ in UInt8(random.below(256)) }).utf8)
+        for code: UInt8 in 0...255 {
+            text[place] = code
+            let other = String(decoding: text, as: UTF8.self)
+            try #require(
+                (try? Base64.decode(other).get()) == (try? Base64.decode("\n" + other).get()))
+        }
+    }
+}
+
 @Test func `Escapes at any place of a string are written and parsed as by the plain code`() throws {
     var random = SeededRandom(seed: 97)
     for round in 0..<1024 {

@@ -5,9 +5,18 @@
 
 #if defined(__x86_64__)
 #include <immintrin.h>
+#elif defined(__aarch64__)
+#include <arm_neon.h>
 #endif
 
 #define BLOCK 64
+
+// Tables for base64, after Wojciech Muła and Daniel Lemire. A character is of the alphabet unless
+// the entries of its low and its high four bits have a bit in common.
+#define BASE64_LOW 21, 17, 17, 17, 17, 17, 17, 17, 17, 17, 19, 26, 27, 27, 27, 26
+#define BASE64_HIGH 16, 16, 1, 2, 4, 8, 4, 8, 16, 16, 16, 16, 16, 16, 16, 16
+// What to add to a character, by its high four bits. The slash takes the entry before its own.
+#define BASE64_STEPS 0, 63 - '/', 62 - '+', 52 - '0', -'A', -'A', 26 - 'a', 26 - 'a'
 
 // Each has one bit for each byte of a block.
 struct marks {
@@ -155,16 +164,20 @@ __attribute__((target("avx2")))
 static size_t decode_blocks(const uint8_t *text, size_t count, uint8_t *out) {
     const __m256i order = _mm256_broadcastsi128_si256(
         _mm_setr_epi8(2, 1, 0, 6, 5, 4, 10, 9, 8, 14, 13, 12, -1, -1, -1, -1));
+    const __m256i lows = _mm256_broadcastsi128_si256(_mm_setr_epi8(BASE64_LOW));
+    const __m256i highs = _mm256_broadcastsi128_si256(_mm_setr_epi8(BASE64_HIGH));
+    const __m256i steps = _mm256_broadcastsi128_si256(_mm_setr_epi8(BASE64_STEPS, BASE64_STEPS));
     size_t read = 0;
     for (; count - read >= 32; read += 32, out += 24) {
         characters in;
         memcpy(&in, text + read, 32);
-        characters upper = (characters)(in - 'A' < 26), lower = (characters)(in - 'a' < 26);
-        characters digit = (characters)(in - '0' < 10);
-        characters plus = (characters)(in == '+'), slash = (characters)(in == '/');
-        if (_mm256_movemask_epi8((__m256i)(upper | lower | digit | plus | slash)) != -1) break;
-        characters values = (upper & (in - 'A')) | (lower & (in - 'a' + 26)) |
-                            (digit & (in - '0' + 52)) | (plus & 62) | (slash & 63);
+        // The processor's own prefetching stops at the end of each page.
+        __builtin_prefetch((const void *)((uintptr_t)text + read + 2048));
+        characters high = in >> 4;
+        if (!_mm256_testz_si256(_mm256_shuffle_epi8(lows, (__m256i)(in & 15)),
+                                _mm256_shuffle_epi8(highs, (__m256i)high))) break;
+        characters place = high + (characters)(in == '/');
+        characters values = in + (characters)_mm256_shuffle_epi8(steps, (__m256i)place);
         // Joins neighbors into 12 bits and those into 24, and then closes the gaps.
         __m256i bits = _mm256_maddubs_epi16((__m256i)values, _mm256_set1_epi16(1 << 8 | 1 << 6));
         bits = _mm256_madd_epi16(bits, _mm256_set1_epi32(1 << 16 | 1 << 12));
@@ -172,6 +185,27 @@ static size_t decode_blocks(const uint8_t *text, size_t count, uint8_t *out) {
                                            _mm256_setr_epi32(0, 1, 2, 4, 5, 6, 3, 7));
         _mm_storeu_si128((__m128i *)out, _mm256_castsi256_si128(bits));
         _mm_storel_epi64((__m128i *)(out + 16), _mm256_extracti128_si256(bits, 1));
+    }
+    return read;
+}
+#elif defined(__aarch64__)
+static size_t decode_blocks(const uint8_t *text, size_t count, uint8_t *out) {
+    const uint8x16_t lows = {BASE64_LOW}, highs = {BASE64_HIGH};
+    const uint8x16_t steps = vreinterpretq_u8_s8((int8x16_t){BASE64_STEPS, BASE64_STEPS});
+    size_t read = 0;
+    for (; count - read >= 64; read += 64, out += 48) {
+        // Each vector has one of the four characters of every group.
+        uint8x16x4_t in = vld4q_u8(text + read);
+        uint8x16_t values[4], foreign = {0};
+        for (int index = 0; index < 4; index++) {
+            uint8x16_t one = in.val[index], high = one >> 4;
+            foreign |= vqtbl1q_u8(lows, one & 15) & vqtbl1q_u8(highs, high);
+            values[index] = one + vqtbl1q_u8(steps, high + vceqq_u8(one, vdupq_n_u8('/')));
+        }
+        if (vmaxvq_u8(foreign)) break;
+        uint8x16x3_t bytes = {{values[0] << 2 | values[1] >> 4, values[1] << 4 | values[2] >> 2,
+                               values[2] << 6 | values[3]}};
+        vst3q_u8(out, bytes);
     }
     return read;
 }
@@ -203,6 +237,8 @@ size_t martlet_base64_encode_blocks(const uint8_t *bytes, size_t count, uint8_t 
 size_t martlet_base64_decode_blocks(const uint8_t *text, size_t count, uint8_t *out) {
 #if defined(__x86_64__)
     if (__builtin_cpu_supports("avx2")) return decode_blocks(text, count, out);
+#elif defined(__aarch64__)
+    return decode_blocks(text, count, out);
 #endif
     (void)text, (void)count, (void)out;
     return 0;

@@ -6,8 +6,8 @@
 /// Only strings and nesting are read, so the text is not validated.
 size_t martlet_json_container_length(const uint8_t *text, size_t count);
 
-/// Decodes base64 in blocks of 32 characters while all are of the alphabet, and returns how many
-/// characters it read: none on a processor without AVX2. `out` needs room for `count / 4 * 3`.
+/// Decodes base64 in blocks of 32 or 64 characters while all are of the alphabet, and returns how
+/// many characters it read: none without AVX2 or NEON. `out` needs room for `count / 4 * 3`.
 size_t martlet_base64_decode_blocks(const uint8_t *text, size_t count, uint8_t *out);
 
 /// Encodes blocks of 24 bytes as base64, and returns how many bytes it read: none on a processor
