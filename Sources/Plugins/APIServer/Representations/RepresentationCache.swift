@@ -1,4 +1,5 @@
 package import Basics
+import Objects
 
 /// What reads have made of stored objects, bounded in bytes. A key names all that its bytes depend
 /// on, except the code of a conversion webhook. The least recently used entries make room.
@@ -11,6 +12,25 @@ package final class RepresentationCache: Sendable {
         case columns
         /// The stored value of a custom resource, as it would be in the served version.
         case converted
+        /// What a list needs to send a large object as protobuf from its stored value.
+        case outline
+    }
+
+    enum Content: Sendable {
+        case bytes(Bytes)
+        /// Long protobuf, mostly in the transport's buffers.
+        case parts([EncodedPart])
+        indirect case outline(ProtobufOutline)
+
+        fileprivate var byteCount: Int {
+            switch self {
+            case .bytes(let bytes): bytes.capacity
+            case .parts(let parts): parts.reduce(0) { $0 + $1.count + entryBytes }
+            case .outline(let outline):
+                outline.bytes.capacity
+                    + outline.gaps.capacity * MemoryLayout<ProtobufOutline.Gap>.stride
+            }
+        }
     }
 
     package struct Key: Sendable, Hashable {
@@ -44,7 +64,7 @@ package final class RepresentationCache: Sendable {
 
     private struct Entry {
         var key: Key?
-        var bytes: Bytes = []
+        var content: Content = .bytes([])
         var size: Int = 0
         var sweepsLeft: Int = 0
         var older: Int = 0
@@ -98,20 +118,29 @@ package final class RepresentationCache: Sendable {
     /// The memory of all entries. It never exceeds the limit.
     package var byteCount: Int { state.withLock { $0.size } }
 
+    /// Nil also if the entry is not one array of bytes.
     package func find(_ key: Key) -> Bytes? {
+        if case .bytes(let bytes)? = content(key) { bytes } else { nil }
+    }
+
+    func content(_ key: Key) -> Content? {
         state.withLock { state in
             guard let slot: Int = state.slots[key] else { return nil }
             state.unlink(slot)
             state.linkAsNewest(slot)
             if key.form != .converted { state.entries[slot].sweepsLeft = key.idleSweeps }
-            return state.entries[slot].bytes
+            return state.entries[slot].content
         }
+    }
+
+    package func keep(_ bytes: Bytes, for key: Key, isListed: Bool) {
+        keep(.bytes(bytes), for: key, isListed: isListed)
     }
 
     /// A list evicts nothing of its own scope. Otherwise one that is larger than the cache would
     /// evict each entry just before the next such list needs it.
-    package func keep(_ bytes: Bytes, for key: Key, isListed: Bool) {
-        let size: Int = bytes.capacity + key.storeKey.count + Self.entryBytes
+    func keep(_ content: Content, for key: Key, isListed: Bool) {
+        let size: Int = content.byteCount + key.storeKey.count + Self.entryBytes
         state.withLock { state in
             guard size <= bytesMax, state.slots[key] == nil else { return }
             while state.size + size > bytesMax {
@@ -122,7 +151,7 @@ package final class RepresentationCache: Sendable {
             let slot: Int = state.free.popLast() ?? state.entries.count
             if slot == state.entries.count { state.entries.append(Entry()) }
             state.entries[slot] = Entry(
-                key: key, bytes: bytes, size: size, sweepsLeft: key.idleSweeps)
+                key: key, content: content, size: size, sweepsLeft: key.idleSweeps)
             state.linkAsNewest(slot)
             state.slots[key] = slot
             state.size += size

@@ -2,6 +2,7 @@ import Basics
 import Documents
 import ObjectCache
 import Objects
+import Store
 
 /// Gives the objects of one read in the form that its client wants. It takes their bytes from the
 /// cache, or makes them from no more of the stored text than the form needs.
@@ -20,6 +21,8 @@ struct Representer: Sendable {
     private let typeMembers: Bytes
     /// What precedes the metadata of a partial object in JSON.
     private let partialStart: Bytes
+    /// From this size on, a message is kept in the transport's buffers, or listed from its outline.
+    private static let longBytes: Int = 64 << 10
     private static let cellsKey: Bytes = Bytes(#"{"cells":"#.utf8)
     private static let objectKey: Bytes = Bytes(#","object":"#.utf8)
 
@@ -43,7 +46,12 @@ struct Representer: Sendable {
         switch wanted.media {
         case .protobuf:
             let (apiVersion, name): (String, String) = messageType
-            return ProtobufEnvelope.wrap(try message(item), apiVersion: apiVersion, kind: name)
+            let message: EncodedObject = try message(item)
+            var out: Bytes = ProtobufEnvelope.start(
+                apiVersion: apiVersion, kind: name, size: message.count, reserving: message.count)
+            message.append(to: &out)
+            out += ProtobufEnvelope.end
+            return out
         case .yaml: return YAML.bytes(try parse(text(item, withHeaders: true), item))
         case .json:
             var out: Bytes = try text(item, withHeaders: true)
@@ -53,12 +61,12 @@ struct Representer: Sendable {
     }
 
     /// An item of a list or a row of a table, without what separates it from the others.
-    func element(_ item: ReadItem, memo: TranscodingMemo? = nil) throws(APIError)
-        -> ArraySlice<UInt8>
-    {
+    func element(_ item: ReadItem, memo: TranscodingMemo? = nil) throws(APIError) -> EncodedObject {
         if wanted.media == .protobuf {
-            if let part: ArraySlice<UInt8> = metadataOfWhole(item) { return part }
-            return try bytes(messageForm, item, memo)[...]
+            guard isLong(item) else { return try message(item, memo) }
+            if let known: EncodedObject = cachedMessage(item) { return known }
+            if let outlined: EncodedObject = try outlined(item) { return outlined }
+            return try message(item, memo)
         }
         let text: Bytes =
             switch wanted.form {
@@ -66,14 +74,19 @@ struct Representer: Sendable {
             case .metadata: try text(item, withHeaders: false)
             case .table: try row(item)
             }
-        if wanted.media == .json { return text[...] }
-        return YAML.bytes([try parse(text, item)])[...]
+        if wanted.media == .json { return .whole(text[...]) }
+        return .whole(YAML.bytes([try parse(text, item)])[...])
     }
 
     /// The same if it takes only a lookup.
-    func cachedElement(_ item: ReadItem) -> ArraySlice<UInt8>? {
+    func cachedElement(_ item: ReadItem) -> EncodedObject? {
         guard wanted.media == .protobuf else { return nil }
-        return metadataOfWhole(item) ?? cache?.find(key(messageForm, item))?[...]
+        if let part: ArraySlice<UInt8> = metadataOfWhole(item) { return .whole(part) }
+        if let known: EncodedObject = cachedMessage(item) { return known }
+        guard isLong(item), case .cached(let object) = item.source,
+            case .outline(let outline)? = cache?.content(key(.outline, item))
+        else { return nil }
+        return EncodedObject(outline, of: object.keyValue.value)
     }
 
     /// Adds nothing if it throws.
@@ -81,15 +94,18 @@ struct Representer: Sendable {
         _ type: String, _ item: ReadItem, to out: inout Bytes, withHeaders: Bool,
         memo: TranscodingMemo? = nil
     ) throws(APIError) {
-        let isProtobuf: Bool = wanted.media == .protobuf
-        let object: Bytes =
-            try isProtobuf ? message(item, memo) : text(item, withHeaders: withHeaders)
-        if out.isEmpty { out.reserveCapacity(object.count + 128) }
-        if isProtobuf {
+        if wanted.media == .protobuf {
+            let message: EncodedObject = try message(item, memo)
             let (apiVersion, name): (String, String) = messageType
-            return ProtobufEnvelope.appendEvent(
-                type, object, apiVersion: apiVersion, kind: name, to: &out)
+            if out.isEmpty { out.reserveCapacity(message.count + 128) }
+            ProtobufEnvelope.beginEvent(
+                type, messageBytes: message.count, apiVersion: apiVersion, kind: name, in: &out)
+            message.append(to: &out)
+            out += ProtobufEnvelope.end
+            return
         }
+        let object: Bytes = try text(item, withHeaders: withHeaders)
+        if out.isEmpty { out.reserveCapacity(object.count + 128) }
         out += #"{"type":""#.utf8
         out += type.utf8
         out += #"","object":"#.utf8
@@ -117,10 +133,44 @@ struct Representer: Sendable {
 
     private var messageForm: Form { wanted.form == .full ? .protobuf : .metadataProtobuf }
 
-    private func message(_ item: ReadItem, _ memo: TranscodingMemo? = nil) throws(APIError) -> Bytes
+    private func isLong(_ item: ReadItem) -> Bool {
+        item.valueBytes >= Self.longBytes && wanted.form == .full && cache != nil
+            && !item.key.isEmpty
+    }
+
+    private func message(_ item: ReadItem, _ memo: TranscodingMemo? = nil) throws(APIError)
+        -> EncodedObject
     {
-        if let part: ArraySlice<UInt8> = metadataOfWhole(item) { return Bytes(part) }
-        return try bytes(messageForm, item, memo)
+        if let part: ArraySlice<UInt8> = metadataOfWhole(item) { return .whole(part) }
+        guard isLong(item) else { return .whole(try bytes(messageForm, item, memo)[...]) }
+        if let known: EncodedObject = cachedMessage(item) { return known }
+        let made: Bytes = try make(.protobuf, item, memo)
+        guard use != .event else { return .whole(made[...]) }
+        let parts: [EncodedPart] = EncodedObject.buffered(made)
+        cache?.keep(.parts(parts), for: key(.protobuf, item), isListed: use == .list)
+        return .parts(parts)
+    }
+
+    private func cachedMessage(_ item: ReadItem) -> EncodedObject? {
+        switch cache?.content(key(messageForm, item)) {
+        case .bytes(let bytes): .whole(bytes[...])
+        case .parts(let parts): .parts(parts)
+        case .outline, nil: nil
+        }
+    }
+
+    /// Decoding base64 for each list costs less than the fresh memory to keep the result.
+    private func outlined(_ item: ReadItem) throws(APIError) -> EncodedObject? {
+        guard kind.storageKind === kind, ProtobufOutline.suits(kind.message) else { return nil }
+        let source: StoredItem = try item.stored(as: kind)
+        let key: RepresentationCache.Key = key(.outline, item)
+        if case .outline(let known)? = cache?.content(key) {
+            return EncodedObject(known, of: source.stored.value)
+        }
+        guard let made = ProtobufOutline(source.stored, revision: source.revision, as: kind.message)
+        else { return nil }
+        cache?.keep(.outline(made), for: key, isListed: true)
+        return EncodedObject(made, of: source.stored.value)
     }
 
     /// Field 1 of every stored kind is its metadata, which is all that a partial object has.
@@ -224,7 +274,7 @@ struct Representer: Sendable {
             var json: JSON = try source.document()
             for key in ["kind", "apiVersion"] { json[key] = nil }
             return json.bytes()
-        case .protobuf:
+        case .protobuf, .outline:
             let text: Bytes = try source.text()
             if let direct = ProtobufEncoder.transcode(text, as: kind.message, memo: memo) {
                 return direct

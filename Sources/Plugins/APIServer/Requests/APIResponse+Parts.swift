@@ -1,5 +1,6 @@
 import Basics
 import HTTP
+import NIOCore
 import Objects
 
 /// Long responses, which go out as fast as the client reads them.
@@ -11,19 +12,40 @@ extension APIResponse {
     static let uncompressedBytesMax: Int = 128 << 10
 
     /// Sends all of the response. Encoding and compression leave the event loop.
-    func stream(to writer: HTTPResponseWriter) async throws(APIError) {
+    /// `writer` is that of `stream`.
+    func stream(to writer: HTTPResponseWriter, on stream: any HTTPServerStream)
+        async throws(APIError)
+    {
         if isOnePiece { return send(to: writer) }
-        // A list copies its pieces on the core that encrypts them, and leaves for each batch.
-        try await offLoop(if: isCompressed || isIndented || remainder == nil) {
-            () async throws(APIError) in
-            try await sendInParts(to: writer)
+        if let rest: ListRemainder = remainder?.value, !isCompressed, !isIndented {
+            return try await sendList(rest, to: writer, on: stream)
         }
+        try await offLoop { () async throws(APIError) in try await sendInParts(to: writer) }
     }
 
     /// Moves the remainder into the body.
     mutating func gather() async throws(APIError) {
         var rest: ListRemainder? = remainder.take()?.value
-        while let part: Bytes = try await rest?.next() { body += part }
+        while let piece: [EncodedPart] = try await rest?.next() {
+            for part in piece { part.append(to: &body) }
+        }
+    }
+
+    /// Fills the transport's buffers on the core that encrypts them, and leaves it for each batch.
+    private func sendList(
+        _ remainder: ListRemainder, to writer: HTTPResponseWriter, on stream: any HTTPServerStream
+    ) async throws(APIError) {
+        writer.start(status: status, headers: allHeaders)
+        var rest: ListRemainder = remainder
+        var buffers: [ByteBuffer]? = [ByteBuffer(bytes: body)]
+        while buffers != nil {
+            guard !writer.isCancelled else { return writer.abort() }
+            for buffer in buffers.take() ?? [] { stream.send(buffer) }
+            // The writer would copy the bytes, so it only waits for the client.
+            do { try await writer.write([]) } catch { return writer.abort() }
+            buffers = try await rest.next()?.buffers
+        }
+        writer.finish()
     }
 
     private func sendInParts(to writer: HTTPResponseWriter) async throws(APIError) {
@@ -41,7 +63,9 @@ extension APIResponse {
         let size: Int = indenter == nil ? Self.partBytes : Self.indentedPartBytes
         var isLast: Bool = false
         while !isLast {
-            var part: Bytes? = start.isEmpty ? try await rest?.next() : Bytes(start.prefix(size))
+            var part: Bytes? =
+                start.isEmpty
+                ? try await rest?.next().map(Bytes.init(joining:)) : Bytes(start.prefix(size))
             (start, isLast) = (start.dropFirst(size), part == nil)
             if let whole: Bytes = part, indenter != nil {
                 if whole.count > size { start = whole.dropFirst(size) }

@@ -27,9 +27,9 @@ extension Representation {
         let representer = Representer(kind, as: self, cache: nil, for: .list)
         var elements: Bytes = []
         for item in items {
-            let element: ArraySlice<UInt8> = try representer.element(ReadItem(item))
-            beginElement(size: element.count, isFirst: elements.isEmpty, in: &elements)
-            elements += element
+            let element: EncodedObject = try representer.element(ReadItem(item))
+            separator(size: element.count, isFirst: elements.isEmpty).append(to: &elements)
+            element.append(to: &elements)
         }
         return try listStart(kind, metadata: metadata, itemBytes: elements.count) + elements
             + listEnd(isEmpty: items.isEmpty)
@@ -60,19 +60,19 @@ extension Representation {
         }
     }
 
-    func beginElement(size: Int, isFirst: Bool, in out: inout Bytes) {
+    /// What precedes an item of this size.
+    func separator(size: Int, isFirst: Bool) -> EncodedPart {
         switch media {
-        case .json: if !isFirst { out.append(UInt8(ascii: ",")) }
-        case .yaml: if isFirst { out.append(0x0a) }
+        case .json: return .word(UInt64(UInt8(ascii: ",")), count: isFirst ? 0 : 1)
+        case .yaml: return .word(0x0a, count: isFirst ? 1 : 0)
         case .protobuf:
             // Every list has its items in field 2.
-            out.append(2 << 3 | 2)
-            var rest: Int = size
+            var (word, count, rest): (UInt64, Int, UInt64) = (2 << 3 | 2, 1, UInt64(size))
             while rest >= 0x80 {
-                out.append(UInt8(truncatingIfNeeded: rest) | 0x80)
-                rest >>= 7
+                word |= (rest & 0x7f | 0x80) << (8 * count)
+                (count, rest) = (count + 1, rest >> 7)
             }
-            out.append(UInt8(rest))
+            return .word(word | rest << (8 * count), count: count + 1)
         }
     }
 

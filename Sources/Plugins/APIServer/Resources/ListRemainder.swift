@@ -6,15 +6,15 @@ import Objects
 /// The unsent part of a long list, which is encoded as the client reads it.
 struct ListRemainder: Sendable {
     private var cursor: ListCursor
-    /// The encoded items that precede the cursor's, the next one last. Each starts at index 0.
-    private var elements: [ArraySlice<UInt8>] = []
-    /// How much of the next element has been sent.
-    private var offset: Int = 0
+    /// What precedes the cursor's items, the next part last.
+    private var parts: [EncodedPart] = []
     private var hasItems: Bool = false
-    /// Of the length that a protobuf list has stated.
+    /// Of the length that a protobuf list has stated, what has not been in `parts` yet.
     private var bytesLeft: Int = 0
-    private var isAtEnd: Bool = false
+    /// Whether the end of the list has been in `parts`.
+    private var isClosed: Bool = false
 
+    private var isAtEnd: Bool { isClosed && parts.isEmpty }
     private var wanted: Representation { cursor.representer.wanted }
 
     /// The start of a list. A short list is complete.
@@ -22,9 +22,11 @@ struct ListRemainder: Sendable {
     {
         var rest = ListRemainder(cursor)
         let (wanted, kind): (Representation, ResourceKind) = (rest.wanted, cursor.selection.kind)
-        if wanted.media == .protobuf || kind.custom != nil { try await rest.lookAhead() }
-        let start: Bytes = try wanted.listStart(kind, metadata: metadata, itemBytes: rest.bytesLeft)
-        var response = APIResponse(body: try await rest.piece(after: start))
+        let looksAhead: Bool = wanted.media == .protobuf || kind.custom != nil
+        let size: Int = looksAhead ? try await rest.lookAhead() : 0
+        let start: Bytes = try wanted.listStart(kind, metadata: metadata, itemBytes: size)
+        rest.parts.append(.bytes(start[...]))
+        var response = APIResponse(body: Bytes(joining: try await rest.next() ?? []))
         if !rest.isAtEnd { response.remainder = Indirect(rest) }
         return response
     }
@@ -38,33 +40,21 @@ struct ListRemainder: Sendable {
 
     private init(_ cursor: ListCursor) { self.cursor = cursor }
 
-    /// The next bytes of the response, about `APIResponse.partBytes` at most, or nil at its end.
-    mutating func next() async throws(APIError) -> Bytes? {
+    /// The next `APIResponse.partBytes` of the response or all that is left, or nil at its end.
+    mutating func next() async throws(APIError) -> [EncodedPart]? {
         if isAtEnd { return nil }
-        var out: Bytes = []
-        out.reserveCapacity(APIResponse.partBytes + 16)
-        return try await piece(after: out)
-    }
-
-    private mutating func piece(after start: consuming Bytes) async throws(APIError) -> Bytes {
-        var out: Bytes = start
-        let wanted: Representation = wanted
-        while out.count < APIResponse.partBytes {
-            if let element: ArraySlice<UInt8> = elements.last {
-                if !hasItems {
-                    let bytes: Int = elements.reduce(out.count) { $0 + $1.count + 8 }
-                    out.reserveCapacity(
-                        min(cursor.isAtEnd ? bytes : .max, APIResponse.partBytes) + 16)
+        var piece: [EncodedPart] = []
+        var room: Int = APIResponse.partBytes
+        while room > 0, !isAtEnd {
+            if let part: EncodedPart = parts.popLast() {
+                let count: Int = part.count
+                if count <= room {
+                    piece.append(part)
+                    room -= count
+                } else {
+                    let (first, rest): (EncodedPart, EncodedPart) = part.split(at: room)
+                    parts += [rest, first]
                 }
-                if offset == 0 {
-                    wanted.beginElement(size: element.count, isFirst: !hasItems, in: &out)
-                    bytesLeft -= ProtobufWriter.elementBytes(element.count)
-                    hasItems = true
-                }
-                let part = element[offset...].prefix(max(1, APIResponse.partBytes - out.count))
-                out += part
-                offset = part.endIndex == element.count ? 0 : part.endIndex
-                if offset == 0 { elements.removeLast() }
             } else if !cursor.isAtEnd {
                 if takeCachedElements() { continue }
                 try await offLoop(if: cursor.isLong) {
@@ -74,41 +64,52 @@ struct ListRemainder: Sendable {
                 guard wanted.media != .protobuf || bytesLeft == 0 else {
                     throw .internalError("the conversion webhook gave two results for one object")
                 }
-                out += wanted.listEnd(isEmpty: !hasItems)
-                isAtEnd = true
-                break
+                parts.append(.bytes(wanted.listEnd(isEmpty: !hasItems)[...]))
+                isClosed = true
             }
         }
-        return out
+        return piece
+    }
+
+    /// Appends an item to `parts`, which the caller reverses afterwards.
+    private mutating func add(_ element: EncodedObject) {
+        let size: Int = element.count
+        parts.append(wanted.separator(size: size, isFirst: !hasItems))
+        element.append(to: &parts)
+        bytesLeft -= ProtobufWriter.elementBytes(size)
+        hasItems = true
     }
 
     /// Takes the next items as far as they are encoded already, which costs less than leaving the
     /// event loop. Returns whether there were any.
     private mutating func takeCachedElements() -> Bool {
         guard cursor.selection.kind.custom == nil else { return false }
-        var bytes: Int = 0
+        var (count, bytes): (Int, Int) = (0, 0)
         for object in cursor.cached.prefix(64) {
             guard bytes < APIResponse.partBytes,
                 let element = cursor.representer.cachedElement(ReadItem(object))
             else { break }
-            elements.append(element)
-            bytes += element.count
+            add(element)
+            (count, bytes) = (count + 1, bytes + element.count)
         }
-        elements.reverse()
+        parts.reverse()
         // An empty slice would keep its whole array alive.
-        let rest: ArraySlice<CachedObject> = cursor.cached.dropFirst(elements.count)
+        let rest: ArraySlice<CachedObject> = cursor.cached.dropFirst(count)
         cursor.cached = rest.isEmpty ? [] : rest
-        return !elements.isEmpty
+        return count > 0
     }
 
     private mutating func encodeBatch() async throws(APIError) {
         let items: [ReadItem] = try await cursor.next()
-        elements = try encode(items, cursor.representer.memo(count: items.count)).reversed()
+        let memo: TranscodingMemo? = cursor.representer.memo(count: items.count)
+        for element in try encode(items, memo) { add(element) }
+        parts.reverse()
     }
 
     /// Goes over all items before any is sent: protobuf states a list's length first, and a failed
-    /// conversion must become an error status, not a broken response.
-    private mutating func lookAhead() async throws(APIError) {
+    /// conversion must become an error status, not a broken response. Returns that length.
+    private mutating func lookAhead() async throws(APIError) -> Int {
+        var size: Int = 0
         var ahead: ListCursor = cursor
         var isHolding: Bool = true
         var memo: TranscodingMemo?
@@ -117,21 +118,23 @@ struct ListRemainder: Sendable {
             if Task.isCancelled { throw .timeout("the list was cancelled") }
             if notesSizes, let known: Int = ahead.cached.first?.protobufBytes {
                 ahead.cached.removeFirst()
-                bytesLeft += ProtobufWriter.elementBytes(known)
+                size += ProtobufWriter.elementBytes(known)
                 isHolding = false
                 continue
             }
             let items: [ReadItem] = try await ahead.next()
             guard isHolding || wanted.media == .protobuf else { continue }
             if memo == nil { memo = cursor.representer.memo(count: items.count) }
-            let batch: [ArraySlice<UInt8>] = try encode(items, memo)
-            for element in batch { bytesLeft += ProtobufWriter.elementBytes(element.count) }
+            let batch: [EncodedObject] = try encode(items, memo)
+            for element in batch { size += ProtobufWriter.elementBytes(element.count) }
             guard isHolding else { continue }
-            elements += batch
+            for element in batch { add(element) }
             cursor = ahead
-            isHolding = bytesLeft < ListCursor.heldBytesMax
+            isHolding = size < ListCursor.heldBytesMax
         }
-        elements.reverse()
+        parts.reverse()
+        bytesLeft += size
+        return size
     }
 
     /// A cached object remembers one size, so that what the cache of representations has no room
@@ -142,11 +145,11 @@ struct ListRemainder: Sendable {
     }
 
     private func encode(_ items: [ReadItem], _ memo: TranscodingMemo?) throws(APIError)
-        -> [ArraySlice<UInt8>]
+        -> [EncodedObject]
     {
         let (representer, notesSizes): (Representer, Bool) = (cursor.representer, notesSizes)
         return try items.map { item throws(APIError) in
-            let element: ArraySlice<UInt8> = try representer.element(item, memo: memo)
+            let element: EncodedObject = try representer.element(item, memo: memo)
             if notesSizes, case .cached(let object) = item.source {
                 object.note(protobufBytes: element.count)
             }

@@ -235,7 +235,7 @@ extension Exchange {
     func waitForClient() async {
         monitorCredential()
         do {
-            try await response.map(finished)?.stream(to: writer())
+            try await response.map(finished)?.stream(to: writer(), on: stream)
         } catch {
             writer().abort()
             server.options.log.warning("\(request.head.path): the list is incomplete: \(error)")

@@ -31,8 +31,17 @@ extension ProtobufEnvelope {
     package static func appendEvent(
         _ type: String, _ message: Bytes, apiVersion: String, kind: String, to out: inout Bytes
     ) {
-        let start: Bytes = start(apiVersion: apiVersion, kind: kind, size: message.count)
-        let size: Int = start.count + message.count + end.count
+        beginEvent(type, messageBytes: message.count, apiVersion: apiVersion, kind: kind, in: &out)
+        out += message
+        out += end
+    }
+
+    /// Appends what precedes the message in such a frame. `end` follows the message.
+    package static func beginEvent(
+        _ type: String, messageBytes: Int, apiVersion: String, kind: String, in out: inout Bytes
+    ) {
+        let start: Bytes = start(apiVersion: apiVersion, kind: kind, size: messageBytes)
+        let size: Int = start.count + messageBytes + end.count
         var event = ProtobufWriter()
         event.string(1, type)
         event.beginElement(2, count: ProtobufWriter.elementBytes(size))
@@ -42,7 +51,5 @@ extension ProtobufEnvelope {
         }
         out += event.bytes
         out += start
-        out += message
-        out += end
     }
 }
