@@ -249,6 +249,38 @@ class Runtime(NodeTest):
         self.assertEqual(self.output("patient"), "ran\n")
 
 
+class SandboxImage(NodeTest):
+    PAUSE = "martlet.local/pause:1"
+
+    def readiness(self):
+        conditions = self.cluster.get_json("node", "node-1")["status"]["conditions"]
+        return "{status} {message}".format(**conditions[-1])
+
+    def test_a_program_that_cannot_run_fails_the_trial(self):
+        # The kernel refuses it, as it does a program for another architecture.
+        foreign = Image({"pause": b"\x7fELF" + bytes(60)}, Entrypoint=["/pause"])
+        self.cluster.up(seconds=300)
+        self.ctr("images", "import", foreign.save(self.folder / "pause.tar", self.PAUSE))
+        failed = f"^False .*no sandbox starts: the program of {self.PAUSE} ends at once"
+        self.create(pod("patient", container("echo ran"), restartPolicy="OnFailure"))
+        wait_for("a trial fails", lambda: not self.assertRegex(self.readiness(), failed))
+        status = run([MARTLET, "status", "--data-dir", self.cluster.directory], check=False)
+        self.assertNotEqual(status.code, 0, status.out)
+
+        log = self.node / "agent.log"
+        self.cluster.kubectl("delete", "pod", "patient")
+        self.ctr("images", "remove", self.PAUSE)
+        wait_for("the node is Ready", lambda: self.readiness().startswith("True"))
+        self.create(pod("after", container("echo ran")))
+        self.assertEqual(self.output("after"), "ran\n", log.read_text())
+
+        # At a start, the trial comes before any pod.
+        self.ctr("images", "import", str(self.folder / "pause.tar"))
+        self.cluster.stop()
+        self.cluster.start()
+        wait_for("the first trial fails", lambda: not self.assertRegex(self.readiness(), failed))
+
+
 class OutdatedDropIn(NodeTest):
     def test_the_failure_names_the_folder_and_ends_with_the_file(self):
         handler = self.folder / "nvidia-container-runtime"

@@ -83,6 +83,11 @@ extension CRIRuntime {
                     current.runtimeID == sandbox.runtimeID
                 else { return false }
                 state.sandboxes[uid]?.pod.isReady = false
+                // One that ends before any container has started may never have worked.
+                let hasRun: Bool = state.containers.values.contains {
+                    $0.sandbox == uid && !$0.startedAt.isEmpty
+                }
+                if !hasRun { state.hasSandboxFailed = true }
                 return true
             }
             if isLost { before.handler(.sandboxLost(sandbox: uid)) }

@@ -8,6 +8,8 @@ import Resources
 /// containerd calls itself ready on hosts where no container can start, so one sandbox is tried.
 extension CRIRuntime {
     private static let trialID: String = "trial"
+    /// A sandbox whose program neither sleeps nor ends for this long counts as running.
+    private static let settleMillisecondsMax: UInt64 = 5_000
 
     /// The agent does not see a sandbox with these.
     private var trialLabels: [String: String] { ["martlet.io/trial": mapping.owner] }
@@ -32,7 +34,11 @@ extension CRIRuntime {
         // One that an outage has left would hold the name.
         await removeTrials()
         do throws(CRIError) {
-            try await startTrial()
+            if try await !keepsRunning(startTrial(), in: daemon.files) {
+                problem =
+                    "no sandbox starts: the program of \(BuiltInImages.sandbox) ends at once;"
+                    + " it may be for another architecture\(daemon.advice)"
+            }
         } catch {
             await releaseAddresses(after: error)
             // Without the sandbox's id, the same cause is reported only once.
@@ -60,7 +66,8 @@ extension CRIRuntime {
         await Task { await removeTrials() }.value
     }
 
-    private func startTrial() async throws(CRIError) {
+    /// Returns the sandbox's id.
+    private func startTrial() async throws(CRIError) -> String {
         // The user's own CNI plugins may be installed by a pod that has yet to start.
         let usesHostNetwork: Bool = !expectsOwnRange
         var sandbox = SandboxConfiguration(
@@ -72,7 +79,26 @@ extension CRIRuntime {
         sandbox.hostname = Self.trialID
         var config: CRIPodSandboxConfig = mapping.sandbox(sandbox, attempt: 0)
         config.labels = trialLabels
-        _ = try await client.runSandbox(config, handler: "")
+        return try await client.runSandbox(config, handler: "")
+    }
+
+    /// Waits until the program of the trial's sandbox has gone to sleep, or has ended.
+    private func keepsRunning(_ id: String, in files: ContainerdFiles) async throws(CRIError)
+        -> Bool
+    {
+        let process = SandboxProcess(bundle: files.bundle(of: id))
+        let start = MonotonicTime.now()
+        while process?.hasSettled != true {
+            let listed: [CRIPodSandbox] = try await client.sandboxes(labels: trialLabels)
+            guard listed.contains(where: { $0.id == id && $0.state == .sandboxReady }) else {
+                return false
+            }
+            let waited: UInt64 = MonotonicTime.now().milliseconds(since: start)
+            guard process != nil, waited < Self.settleMillisecondsMax,
+                (try? await Task.sleep(for: .milliseconds(min(1 + waited / 4, 100)))) != nil
+            else { break }
+        }
+        return true
     }
 
     /// What cannot be removed now is found again at the next start.

@@ -52,6 +52,11 @@ package struct ContainerdFiles: Sendable {
         OwnNamespaces.current == .withoutCgroups ? run + "/runc-without-cgroups" : nil
     }
 
+    /// The folder in which a shim keeps the files of a running sandbox or container.
+    package func bundle(of id: String) -> String {
+        "\(run)/state/io.containerd.runtime.v2.task/k8s.io/\(id)"
+    }
+
     /// The store of layers in a node's private containerd, which is laid out as an OCI image is.
     static func contentFolder(ofNode directory: String) -> String {
         directory + "/containerd/data/io.containerd.content.v1.content"
