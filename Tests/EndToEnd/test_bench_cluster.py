@@ -113,6 +113,20 @@ class WriteTests(unittest.TestCase):
         self.assertEqual(writes.found[Charge("cached", "writeback")], 81920)
         self.assertGreater(writes.found[Charge("synced", "journal, by a sync")], 0)
 
+    @unittest.skipUnless(os.geteuid() == 0 and os.path.exists("/sys/kernel/tracing"),
+                         "needs root and the kernel's tracepoints")
+    def test_naming_the_files_writes_nothing(self):
+        with own_file_system(has_journal=True, mount_options="defaults") as disk:
+            pathlib.Path(disk, "a/b").mkdir(parents=True)
+            pathlib.Path(disk, "a/b/c").touch()
+            run(["sync", "--file-system", disk])
+            with traced(disk) as writes:
+                before = written_bytes(disk)
+                writes.collect()
+                run(["sync", "--file-system", disk])
+                self.assertEqual(written_bytes(disk), before)
+        self.assertLessEqual({".", "a", "a/b", "a/b/c"}, set(writes.paths.values()))
+
 
 class ReadingTests(unittest.TestCase):
     def setUp(self):

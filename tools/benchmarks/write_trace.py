@@ -12,6 +12,21 @@ from cluster import run
 from write_causes import EVENTS, Charge, charges
 
 
+def inodes(folder: str) -> Iterator[tuple[int, str]]:
+    """The folder and all below it. os.walk would update each folder's access time, and so add
+    writes of its own to the disk that is measured."""
+    with suppress(FileNotFoundError), ExitStack() as stack:
+        descriptor = os.open(folder, os.O_RDONLY | os.O_DIRECTORY | os.O_NOATIME)
+        stack.callback(os.close, descriptor)
+        yield os.fstat(descriptor).st_ino, folder
+        for entry in list(os.scandir(descriptor)):
+            path = os.path.join(folder, entry.name)
+            if entry.is_dir(follow_symlinks=False):
+                yield from inodes(path)
+            else:
+                yield entry.inode(), path
+
+
 class WriteTrace:
     def __init__(self, disk: str, instance: Path) -> None:
         self.disk: str = disk
@@ -21,10 +36,8 @@ class WriteTrace:
 
     def collect(self) -> None:
         """Charges the writes since the last call. Call it often, to name short-lived files."""
-        for folder, _, names in os.walk(self.disk):
-            for path in folder, *(os.path.join(folder, name) for name in names):
-                with suppress(FileNotFoundError):
-                    self.paths[os.lstat(path).st_ino] = os.path.relpath(path, self.disk)
+        for inode, path in inodes(self.disk):
+            self.paths[inode] = os.path.relpath(path, self.disk)
         text = b""
         with open(self.instance / "trace_pipe", "rb", buffering=0) as pipe:
             os.set_blocking(pipe.fileno(), False)
