@@ -104,6 +104,36 @@ struct EndpointsTests {
         #expect(cluster.all(.endpoints).isEmpty)
     }
 
+    /// The plain rule, that a slice always equals its source, may lag only in the annotations.
+    @Test(arguments: UInt64(0)..<10)
+    mutating func annotationsAloneAreMirroredAtALimitedRate(seed: UInt64) {
+        var random = SeededRandom(seed: seed)
+        func subsets(_ host: Int) -> JSON {
+            [["addresses": [["ip": .string("192.0.2.\(host)")]], "ports": [["port": 5432]]]]
+        }
+        cluster.create(.endpoints, ["metadata": ["name": "web"], "subsets": subsets(1)])
+        cluster.addService("web", ["selector": [:]])
+        var (host, copied, copiedAlone): (Int, Int, [Int]) = (1, 0, [])
+        for second in stride(from: 2, through: 300, by: 2) {
+            let moves: Bool = random.chance(1, in: 20)
+            if moves { host += 1 }
+            cluster.update(.endpoints, "web") {
+                $0.set(.string("\(second)"), at: "metadata", "annotations", "renewed")
+                $0["subsets"] = subsets(host)
+            }
+            cluster.settle()
+            let slices: [DiscoveryV1.EndpointSlice] = cluster.slices
+            #expect(slices.flatMap(\.endpoints).flatMap(\.addresses) == ["192.0.2.\(host)"])
+            let shown: Int = slices.first?.metadata.annotations["renewed"].flatMap { Int($0) } ?? 0
+            #expect(second - shown <= (moves || second == 2 ? 0 : 32))
+            if shown != exchange(&copied, with: shown), !moves { copiedAlone.append(second) }
+            cluster.wait(seconds: 2)
+        }
+        #expect(zip(copiedAlone, copiedAlone.dropFirst()).allSatisfy { $1 - $0 >= 28 })
+        cluster.wait(seconds: 31)
+        #expect(cluster.slices.map(\.metadata.annotations) == [["renewed": "300"]])
+    }
+
     @Test func aSecondLoadBalancerWaitsForThePort() {
         var cluster = TestCluster([LoadBalancerController()])
         var node = cluster.create(.node, ["metadata": ["name": "node-1"]], in: "")

@@ -6,6 +6,9 @@ public import Reconciling
 import Views
 
 /// Copies the Endpoints object of a Service without a selector into EndpointSlices.
+///
+/// Programs such as Patroni renew a lock in its annotations every few seconds. Each write of a
+/// slice reaches every host, so a change of the annotations alone is copied at a limited rate.
 public struct EndpointsMirror: Reconciler {
     public let component: String = "endpointslice-mirroring-controller"
 
@@ -15,6 +18,11 @@ public struct EndpointsMirror: Reconciler {
         "kubectl.kubernetes.io/last-applied-configuration",
         "endpoints.kubernetes.io/last-change-trigger-time",
     ]
+
+    private static let annotationPauseMilliseconds: UInt64 = 30_000
+
+    /// For each Service, the time until which a change of the annotations alone has to wait.
+    private var pausedUntil: [ObjectReference: MonotonicTime] = [:]
 
     public init() {}
 
@@ -37,6 +45,7 @@ public struct EndpointsMirror: Reconciler {
             source.label(ServiceLabels.skipMirror) != "true",
             source.annotation("control-plane.alpha.kubernetes.io/leader") == nil
         else {
+            pausedUntil[key] = nil
             for slice in SlicePacker.slices(of: key, manager: Self.sliceManager, in: context.view) {
                 plan.delete(slice, now: context.now)
             }
@@ -44,9 +53,6 @@ public struct EndpointsMirror: Reconciler {
         }
         var packer = SlicePacker(
             owner: source, manager: Self.sliceManager, capacity: Self.addressesMax)
-        packer.annotations = source.annotations.filter {
-            !Self.uncopiedAnnotations.contains($0.key)
-        }
         var skipped: Int = 0
         for subset in CoreV1.Endpoints(source).subsets {
             let ready: [CoreV1.EndpointAddress] = subset.addresses
@@ -63,7 +69,20 @@ public struct EndpointsMirror: Reconciler {
                 packer.add(endpoint, ports: subset.ports, isIPv6: address.isIPv6)
             }
         }
+        var withoutAnnotations = Plan()
+        packer.write(to: &withoutAnnotations, &context)
+        let uptime: MonotonicTime = context.view.uptime
+        if withoutAnnotations.isEmpty, let end: MonotonicTime = pausedUntil[key] {
+            guard plan.isDue(end, uptime: uptime) else { return plan }
+            pausedUntil[key] = nil
+        }
+        packer.annotations = source.annotations.filter {
+            !Self.uncopiedAnnotations.contains($0.key)
+        }
         packer.write(to: &plan, &context)
+        if withoutAnnotations.isEmpty, !plan.isEmpty {
+            pausedUntil[key] = uptime.advanced(milliseconds: Self.annotationPauseMilliseconds)
+        }
         if skipped > 0, !plan.isEmpty {
             let message: String =
                 "\(skipped) addresses were not mirrored; the limit is \(Self.addressesMax) a subset"
