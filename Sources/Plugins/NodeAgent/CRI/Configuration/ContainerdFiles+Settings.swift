@@ -24,6 +24,10 @@ extension ContainerdFiles {
         "io.containerd.timeout.task.state" = "30s"
         [grpc]
         address = "\(socket)"
+        # The collector then looks for work once a second. By default, a fast disk makes it look
+        # ten times as often, even when nothing happens.
+        [plugins."io.containerd.gc.v1.scheduler"]
+        pause_threshold = 0.0
         [plugins."io.containerd.grpc.v1.cri"]
         sandbox_image = "\(BuiltInImages.sandbox)"
         restrict_oom_score_adj = true
