@@ -71,6 +71,33 @@ class NodeAlone(unittest.TestCase):
         server.kubectl("delete", "pod", "p")
         wait_for("the Secret is gone from the node", lambda: not list(known.iterdir()))
 
+    def test_a_pod_that_runs_to_completion_is_saved_only_if_it_lasts(self):
+        lan = Lan()
+        self.addCleanup(lan.close)
+        server, node = lan.add("server"), lan.add("node")
+        server.start("server", "--cluster-init", "--runtime", "process").ready()
+        node.join("agent", server, "--runtime", "process").ready()
+        out = lan.folder / "out"
+        out.mkdir()
+        wait_for("the account", lambda: server.get("serviceaccounts")["items"])
+        lasting = "echo >>/out/starts; until rm /out/crash; do sleep 0.1; done 2>/dev/null; exit 1"
+        uids = {name: server.create("Pod", name, {
+            "nodeName": "node", "restartPolicy": "OnFailure",
+            "volumes": [{"name": "out", "hostPath": {"path": str(out)}}],
+            "containers": [container(script, volumeMounts=[mount("out", "/out")])],
+        })["metadata"]["uid"] for name, script in (("short", "true"), ("lasting", lasting))}
+        wait_for("the end", lambda: server.get("pod", "short")["status"]["phase"] == "Succeeded")
+        wait_for("the first start", (out / "starts").exists)
+
+        server.stop()
+        known = node.data / "node/last-known"
+        wait_for("the pod is saved", (known / f"pod-{uids['lasting']}").exists)
+        self.assertFalse((known / f"pod-{uids['short']}").exists())
+        node.stop()
+        node.start()
+        (out / "crash").touch()
+        wait_for("the second start", lambda: (out / "starts").read_text() == "\n\n")
+
     def test_containers_and_their_network_come_back_without_a_server(self):
         require_containerd()
         lan = Lan()

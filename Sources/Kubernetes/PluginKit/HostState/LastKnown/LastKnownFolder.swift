@@ -220,6 +220,8 @@ package final class LastKnownFolder: Sendable {
             }
         } else {
             size = nil
+            // A file that was never written needs no sync of the folder.
+            isSame = (try? Files.isPresent(file(name).path)) == false
             Files.remove(file(name).path)
         }
         state.withLock { [size] state in

@@ -1,6 +1,6 @@
 import Documents
 import Kinds
-import Objects
+package import Objects
 import Resources
 
 extension OfflineStart {
@@ -15,9 +15,7 @@ extension OfflineStart {
         if pod.claimsDevices {
             return "its claimed devices may be in use on another node"
         }
-        let description = PodDescription(pod)
-        if description.containers.contains(where: { description.restartPolicy(of: $0) != .always })
-        {
+        if Self.runsToCompletion(pod) {
             return "it runs to completion, and may have done so on another node"
         }
         // A volume on this node's disk keeps the ordinal here.
@@ -29,5 +27,13 @@ extension OfflineStart {
         }
         guard pod.controllerOwner?.kind == "StatefulSet", !isPinned else { return nil }
         return "its ordinal may run on another node"
+    }
+
+    /// Whether the pod may soon be over, and would not start from its saved copy after a reboot.
+    package func excusesSaving(_ pod: Object) -> Bool { self != .all && Self.runsToCompletion(pod) }
+
+    private static func runsToCompletion(_ pod: Object) -> Bool {
+        let description = PodDescription(pod)
+        return description.containers.contains { description.restartPolicy(of: $0) != .always }
     }
 }

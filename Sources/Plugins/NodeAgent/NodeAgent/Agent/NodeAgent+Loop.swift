@@ -218,7 +218,8 @@ extension NodeAgent {
         case .admitted(let pod, let isNew, let isSaved):
             state.interruptions[pod.uid] = Watched(false)
             metrics.admitted(pod.uid, isNew: isNew)
-            if isSaved { lastKnown.track(pod.uid) }
+            let mayWait: Bool = configuration.settings.offlineStart.excusesSaving(pod)
+            if isSaved { lastKnown.track(pod.uid, mayWait: mayWait) }
             sandboxOfPod.withLock { $0["\(pod.namespace)/\(pod.name)"] = pod.uid }
         case .show(let pod):
             knownPods.withLock { $0[pod.uid] = pod }

@@ -215,7 +215,7 @@ public final class NodeAgent: Sendable {
                 }
                 group.addTask { await watcher.run() }
                 group.addTask { await self.followNode() }
-                group.addTask { await self.lastKnown.flushWhenCancelled() }
+                group.addTask { await self.lastKnown.run() }
                 group.addTask { await self.mirrors.run() }
                 group.addTask { await self.addresses.run { self.knownPods.withLock { $0 } } }
                 group.addTask { await self.measureNode() }
