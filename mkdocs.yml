@@ -3,7 +3,11 @@ site_name: Martlet
 site_dir: .build/site
 hooks: [tools/manual/hooks.py]
 watch: [README.md, CHANGELOG.md, SECURITY.md]
-plugins: [meta, search, offline]
+plugins:
+  - meta
+  # A word is also found inside brackets.
+  - search: {separator: '[\s\-,:()"]+'}
+  - offline
 exclude_docs: "*.dot"
 extra:
   polyfills: [assets/iframe-worker.js]

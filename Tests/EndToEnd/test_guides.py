@@ -61,6 +61,9 @@ class GuideTests(unittest.TestCase):
     def test_history(self):
         self.follow(guide("history.md"))
 
+    def test_why(self):
+        self.follow(guide("why.md"))
+
     def test_ci(self):
         self.follow(guide("ci.md"))
 

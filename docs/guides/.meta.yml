@@ -1,0 +1,3 @@
+# In search results, the pages about tasks come before the reference.
+search:
+  boost: 2
