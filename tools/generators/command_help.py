@@ -49,7 +49,8 @@ def argument_from(described: dict[str, Any]) -> Argument:
     sentences = [described.get("abstract", ""), described.get("discussion", "")]
     if described.get("allValues") and not is_flag:
         sentences.append(f"Values: {', '.join(described['allValues'])}.")
-    if described.get("defaultValue"):
+    # The largest integer stands for no limit.
+    if described.get("defaultValue") not in (None, "", str(2**63 - 1)):
         sentences.append(f"Default: {described['defaultValue']}.")
     return Argument(f"{', '.join(names)} {value}".strip(), " ".join(filter(None, sentences)),
                     is_operand, described["isOptional"])
