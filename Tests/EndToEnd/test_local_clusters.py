@@ -13,6 +13,7 @@ import unittest
 from cluster import KUBECTL, MARTLET, is_gone, run, wait_for
 from network import require_isolated_root
 from pods import pod, resource
+from test_tutorials import mount_empty
 
 SIMULATED = "--runtime=simulated --replicas=1"
 PROCESS = "--runtime=process --replicas=1 --dns-upstream=127.0.0.1:9"
@@ -161,6 +162,17 @@ class LocalClusters(unittest.TestCase):
         self.assertRegex(self.shell("curl -s localhost:8080/api").out, "^404 ")
         self.martlet(hint(lost).removeprefix("martlet "), cwd=self.project)
         self.assertIn("node-1", self.shell("kubectl get nodes").out)
+
+    def test_a_host_and_a_context_with_different_clusters(self):
+        mount_empty("/var/lib/martlet")
+        self.addCleanup(run, ["umount", "--lazy", "/var/lib/martlet"])
+        self.martlet(f"start --data-dir /var/lib/martlet {SIMULATED}")
+        self.martlet("stop --data-dir /var/lib/martlet")
+        self.assertNotIn("using the", self.martlet("backup save alone.backup").err)
+        self.start("shop", SIMULATED)
+        self.assertIn("using the cluster in /var/lib/martlet, not the current context shop;"
+                      " for that, add --name shop", self.martlet("backup save beside.backup").err)
+        self.assertNotIn("using the", self.martlet("backup save --name shop shop.backup").err)
 
     def test_a_folder_and_a_context_with_different_clusters(self):
         def here(words, **options):

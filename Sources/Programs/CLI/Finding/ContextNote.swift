@@ -3,7 +3,7 @@ import Host
 import HostFiles
 import Supervisor
 
-/// Says which cluster is meant where the folder and the current context have different ones.
+/// Says which cluster is meant where a default directory and the current context have different ones.
 enum ContextNote {
     /// The current context, if `.martlet` holds a cluster and the context leads to another.
     static var contextBesideFolder: Kubeconfig? {
@@ -17,12 +17,23 @@ enum ContextNote {
 
     private static var folder: DataDirectory { DataDirectory(".martlet") }
 
+    /// The current context, if `directory` holds a cluster and the context leads to another one on
+    /// this machine. A server whose administrator has a context elsewhere is not in doubt.
+    private static func localContext(_ directory: DataDirectory) -> Kubeconfig? {
+        guard ClusterRequest.holdsCluster(directory), let current: Kubeconfig = .current,
+            current.dataDirectory != nil, !current.leads(to: directory)
+        else { return nil }
+        return current
+    }
+
     /// For a command that has taken its default directory. Returns whether it said anything.
     static func tell(using directory: DataDirectory) -> Bool {
-        guard directory == folder, let other: Kubeconfig = contextBesideFolder else { return false }
+        let beside: Kubeconfig? =
+            directory == folder ? contextBesideFolder : localContext(directory)
+        guard let other: Kubeconfig = beside else { return false }
         let advice: String? = other.dataDirectory.map { "; for that, add \(flag(for: $0))" }
         note(
-            "using the cluster in \(folder.path), not the current context \(other.contextName)"
+            "using the cluster in \(directory.path), not the current context \(other.contextName)"
                 + (advice ?? ""))
         return true
     }

@@ -213,6 +213,9 @@ struct UndoCommand: ReportingCommand {
         out += ChangeText.writes(result, tense: tense)
         if yes || dryRun, !restart, result["restarts"]?.elements.isEmpty == false {
             out.append("note: --restart evicts such pods as part of an undo")
+            if !dryRun {
+                out.append("note: to restart them now, delete them; a second undo reverts this one")
+            }
         }
         return out
     }
