@@ -3,7 +3,7 @@ import Host
 import HostFiles
 import Supervisor
 
-/// Says which cluster is meant where a default directory and the current context have different ones.
+/// Says which cluster is meant where a default directory and the current context differ.
 enum ContextNote {
     /// The current context, if `.martlet` holds a cluster and the context leads to another.
     static var contextBesideFolder: Kubeconfig? {
