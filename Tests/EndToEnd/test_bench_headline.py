@@ -72,8 +72,8 @@ class HeadlineTests(unittest.TestCase):
             self.assertNotIn(old, readme)
         for page, texts in {
             "README.md": ["| cluster | 0.5 s | upstream | 2 s |",
-                          "| load 5000 (median of 3 loads) | 5,000 a second | etcd 3.6.99 |",
-                          "| load 3000 (worst of 3 loads) | 3,000 a second |",
+                          "| load 5000 (median of 3 bursts) | 5,000 a second | etcd 3.6.99 |",
+                          "| load 3000 (worst of 3 bursts) | 3,000 a second |",
                           "kube-apiserver | 500 ms | etcd 3.6.99 | 2,000 ms |"],
             "docs/performance/cluster.md": ["| cluster | 0.5 s | 2 s | 0.25x |",
                                             "| memory | 1,234 MB | 0 MB |  |"],
@@ -85,6 +85,14 @@ class HeadlineTests(unittest.TestCase):
             for text in texts:
                 self.assertIn(text, (self.root / page).read_text())
         self.assertNotRegex(block.sub("", readme), r"\d\.\d+x|\d (s|ms|MB|MiB)\b")
+
+    def test_the_cpu_of_the_kubernetes_load_counts_a_rare_costly_round(self):
+        table = Table()
+        table.section = "kubernetes"
+        for rate, cpu in (100, 1), (100, 1), (50, 11):
+            table.add("martlet", "row", rate, "more", 1,
+                      {"unit": "requests", "cpu": cpu, "generator": 1, "per_second": rate})
+        self.assertEqual(table.rows["row"].median("martlet", "cpu"), 3)
 
     def test_a_busy_machine_is_refused(self):
         with self.assertRaisesRegex(headline.Refusal, "busy: .* 0.90 cores before"):

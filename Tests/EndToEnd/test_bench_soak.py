@@ -41,7 +41,8 @@ class VerdictTests(unittest.TestCase):
     def test_the_known_growth_of_containerd_excuses_no_faster_one(self):
         self.assertEqual(judge(range(0, 48, 2), known_growth=2), Verdict.CONTAINERD)
         self.assertEqual(judge(range(0, 72, 3), known_growth=2), Verdict.GROWS)
-        self.assertEqual(judge([0] * 21 + [99] * 3, known_growth=2), Verdict.NOT_KNOWN)
+        for samples in [0] * 40 + [64] * 8, [max(0, 4 * (n - 32)) for n in range(48)]:
+            self.assertEqual(judge(samples, known_growth=1), Verdict.NOT_KNOWN)
 
     def test_noise_neither_makes_a_leak_nor_hides_one(self):
         for seed in range(200):

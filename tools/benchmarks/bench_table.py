@@ -40,9 +40,14 @@ class Row:
         self.rounds = {kind: [] for kind in (*KINDS, FLOOR)}
 
     def median(self, kind, what="value"):
-        """None if some round does not have it."""
+        """None if some round does not have it. The CPU of the Kubernetes load is pooled instead,
+        because few of its rounds meet a snapshot, and a median would leave those out."""
         values = [getattr(measured, what) for measured in self.rounds[kind]]
-        return None if None in values or not values else statistics.median(values)
+        if None in values or not values:
+            return None
+        if what == "cpu" and self.section == "kubernetes":
+            return statistics.fmean(values, [measured.value for measured in self.rounds[kind]])
+        return statistics.median(values)
 
     def ratio(self, what="value"):
         return self.median("martlet", what) / max(1e-9, self.median("etcd", what))

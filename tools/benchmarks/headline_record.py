@@ -64,7 +64,7 @@ def kubernetes_rows(run: Run) -> list[list[str]]:
     api_server = loads.pop(API_SERVER_ROW)
     ranked = sorted(loads.items(), key=lambda item: item[1].ratio())
     chosen = {"median": ranked[(len(ranked) - 1) // 2], "worst": ranked[0]}
-    rows = [(f"{name.removesuffix(', requests/s')} ({rank} of {len(ranked)} loads)", row,
+    rows = [(f"{name.removesuffix(', requests/s')} ({rank} of {len(ranked)} bursts)", row,
              "a second") for rank, (name, row) in chosen.items()]
     rows.append(("the store's CPU for a write of kube-apiserver", api_server, "ms"))
     return [[title, f"etcd {run.etcd}", *compared(row.median("martlet"), row.median("etcd"), unit)]

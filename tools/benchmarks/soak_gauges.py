@@ -25,7 +25,7 @@ LIMITS: dict[str, int] = {
     # Each file is written anew once 1 MiB has been appended.
     r"KiB in DATA/.*/last-known, the largest file": 1100}
 # Likewise, for one round: containerd keeps the name of each image layer that it has collected.
-KNOWN_GROWTH: dict[str, int] = {r"KiB in DATA/node-N/containerd, its database": 2}
+KNOWN_GROWTH: dict[str, int] = {r"KiB in DATA/node-N/containerd, its database": 1}
 # tools/isolated gives each run its own.
 HOST_FOLDERS: list[str] = ["/run/martlet", "/run/netns", "/var/log", "/var/lib/kubelet"]
 
