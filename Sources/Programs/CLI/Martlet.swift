@@ -14,10 +14,6 @@ public struct Martlet: AsyncParsableCommand {
             Martlet is a Kubernetes cluster with undo, on a replicated store that you can inspect \
             and fuzz.
             """,
-        discussion: """
-            The manual is in share/doc/martlet/html, under /usr or /usr/local, and in the source's \
-            folder docs.
-            """,
         version: MartletVersion.text,
         subcommands: [PluginsCommand.self, PlanWorkerCommand.self, SimulatedNodesCommand.self],
         groupedSubcommands: [
