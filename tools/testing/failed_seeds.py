@@ -60,6 +60,7 @@ REPLAYS: list[tuple[str, str, Needs]] = [
     ("controller-compare", f"tools/controller-compare --seed {CONTROLLER_COMPARE}", "clients"),
     ("node-compare", f"tools/node-compare --seed {NODE_COMPARE}", "root"),
     ("network-campaign", f"tools/network-campaign --seed {NETWORK_CAMPAIGN}", "root"),
+    ("gateway-compare", "tools/gateway-compare --seed 1213301222 --requests 2000", "clients"),
     *((f"request-compare {seed}",
        f"{{python}} tools/request-compare --seed {seed} --requests 2000", "clients")
       for seed in REQUEST_COMPARE.split()),
