@@ -164,8 +164,8 @@ class LocalClusters(unittest.TestCase):
         self.assertIn("node-1", self.shell("kubectl get nodes").out)
 
     def test_a_host_and_a_context_with_different_clusters(self):
-        mount_empty("/var/lib/martlet")
-        self.addCleanup(run, ["umount", "--lazy", "/var/lib/martlet"])
+        mount_empty("/var/lib")
+        self.addCleanup(run, ["umount", "--lazy", "/var/lib"])
         self.martlet(f"start --data-dir /var/lib/martlet {SIMULATED}")
         self.martlet("stop --data-dir /var/lib/martlet")
         self.assertNotIn("using the", self.martlet("backup save alone.backup").err)
