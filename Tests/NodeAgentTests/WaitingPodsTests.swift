@@ -29,7 +29,7 @@ import Testing
 
     /// Nil if the read fails.
     private func read(_ name: String, _ known: SavedPods, for uid: String) async -> JSON?? {
-        let access: ObjectAccess = ObjectAccess(store: store).remembering(in: known, for: uid)
+        let access = ObjectAccess(store: store).remembering(in: known, for: uid)
         let key: Bytes = ResourceKind.secret.key(namespace: "default", name: name)
         do { return .some(try await access.get(key)?.json) } catch { return nil }
     }

@@ -16,7 +16,7 @@ private func object(member: String, isOdd: Bool, _ random: inout SeededRandom) -
     var map: JSON = [:]
     for key in ["a", "b\"", "", "d"].shuffled(using: &random) {
         let count: Int = key == "a" ? 3072 * (2 + random.below(2)) + random.below(7) - 3 : 0
-        var text: Bytes = Bytes(base64(count: count + (key == "d" ? 4000 : 0), &random).utf8)
+        var text = Bytes(base64(count: count + (key == "d" ? 4000 : 0), &random).utf8)
         if key == "a", isOdd {
             let marks: [String] = ["\n", "\r\n", "=", "====", "A", "é", "\"", "\\", " ", "<"]
             let place: Int = [random.below(text.count), text.count, 4092, 4096][random.below(4)]
