@@ -151,7 +151,8 @@ let modules: [Target] = [
         "Basics CNGHTTP2 CTrust CZlib Logging NIOCore NIOHTTP1 NIOPosix NIOSSL NIOTLS"),
     // Byte streams over WebSocket, SPDY or a tunnel.
     module(
-        "Support/Streams", "Documents HTTP Crypto NIOCore NIOHTTP1 NIOPosix NIOSSL NIOWebSocket"),
+        "Support/Streams",
+        "Documents Host HTTP Crypto NIOCore NIOHTTP1 NIOPosix NIOSSL NIOWebSocket"),
     // Certificate authorities (CAs).
     module("Support/PKI", "Basics Crypto SwiftASN1 X509"),
     // Signatures of JSON Web Tokens.

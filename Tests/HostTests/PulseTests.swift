@@ -66,6 +66,15 @@ import Testing
         }
     }
 
+    @Test func `A sleep of a length lasts that long, and throws if it is cancelled`() async throws {
+        let start = MonotonicTime.now()
+        try await pulse.sleep(milliseconds: 5)
+        #expect(MonotonicTime.now().milliseconds(since: start) >= 5)
+        let task = Task { try await pulse.sleep(milliseconds: .max) }
+        task.cancel()
+        await #expect(throws: CancellationError.self) { try await task.value }
+    }
+
     @Test func `A poll runs on the pulse's thread, and its task leaves it afterwards`() async {
         let own: pthread_t = await withCheckedContinuation { continuation in
             pulse.schedule(at: .now()) { continuation.resume(returning: pthread_self()) }

@@ -99,6 +99,13 @@ import Glibc
         return !Task.isCancelled
     }
 
+    /// Throws if the task is cancelled, and then frees its memory at once, unlike `Task.sleep`.
+    package func sleep(milliseconds: UInt64) async throws(CancellationError) {
+        guard await sleep(until: .now().advanced(milliseconds: milliseconds)) else {
+            throw CancellationError()
+        }
+    }
+
     /// Sleeps until the period's next multiple, which may be very soon. False if it is cancelled.
     @discardableResult
     package func nextBeat(ofMilliseconds period: UInt64) async -> Bool {

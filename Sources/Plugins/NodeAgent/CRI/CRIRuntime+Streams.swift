@@ -106,7 +106,6 @@ private struct TrackedExec: RuntimeChannels {
 
     /// The reaper ends the race, unless it cannot tell which process is the command.
     private func waitForReaper() async {
-        // A cancelled `Task.sleep` would keep its memory until its time is over.
-        await Pulse.deadlines.sleep(until: .now().advanced(milliseconds: 600_000))
+        try? await Pulse.deadlines.sleep(milliseconds: 600_000)
     }
 }

@@ -1,4 +1,5 @@
 import Basics
+import Host
 
 /// A value under a lock, on which tasks can wait for a condition.
 package final class Watched<Value: Sendable>: Sendable {
@@ -58,7 +59,7 @@ package final class Watched<Value: Sendable>: Sendable {
         await interruptible {
             await self.wait(until: condition)
         } by: {
-            try? await Task.sleep(for: .milliseconds(milliseconds))
+            try? await Pulse.deadlines.sleep(milliseconds: milliseconds)
         }
     }
 }

@@ -1,3 +1,4 @@
+import Host
 public import NIOCore
 
 /// The numbers of a command's channels. A forwarded port uses input, output and status.
@@ -58,4 +59,4 @@ func repeatHeartbeat(_ send: () async throws -> Void) async throws {
 
 /// Gives the client time to close first. Closing while it sends would reset the connection and
 /// discard the output that it has not read.
-func linger() async throws { try await Task.sleep(for: .seconds(300)) }
+func linger() async throws { try await Pulse.deadlines.sleep(milliseconds: 300_000) }

@@ -75,7 +75,7 @@ enum Sockets {
         guard (1...65535).contains(port) else { throw HTTPError(.connect, "invalid port \(port)") }
         let opened: EventLoopFuture<any Channel> = ClientBootstrap(group: group)
             .channelOption(.autoRead, value: false).channelInitializer(rule.enforce)
-            .connect(host: host, port: port)
+            .connect(addressOrName: host, port: port)
         let result: EventLoopPromise<any Channel> = opened.eventLoop.makePromise()
         opened.cascade(to: result)
         do {

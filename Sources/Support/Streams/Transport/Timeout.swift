@@ -1,4 +1,5 @@
 import HTTP
+import Host
 
 extension HTTPError {
     static let deadlineExceeded: HTTPError = HTTPError(.timeout, "context deadline exceeded")
@@ -11,7 +12,7 @@ public func withTimeout<Value: Sendable>(
     try await withThrowingTaskGroup(of: Value.self) { tasks in
         tasks.addTask { try await body() }
         tasks.addTask {
-            try await Task.sleep(for: .milliseconds(min(milliseconds, 1 << 40)))
+            try await Pulse.deadlines.sleep(milliseconds: milliseconds)
             throw HTTPError.deadlineExceeded
         }
         defer { tasks.cancelAll() }

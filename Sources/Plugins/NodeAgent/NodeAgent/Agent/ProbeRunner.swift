@@ -100,7 +100,7 @@ struct ProbeRunner: Sendable {
         do {
             let channel = try await ClientBootstrap(group: group)
                 .connectTimeout(.seconds(timeout)).channelInitializer(rule.enforce)
-                .connect(host: host, port: port).get()
+                .connect(addressOrName: host, port: port).get()
             try? await channel.close().get()
             return ProbeOutcome(succeeded: true, output: "")
         } catch {
