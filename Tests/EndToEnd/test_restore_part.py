@@ -109,7 +109,7 @@ class DatabaseTests(unittest.TestCase):
         self.sql("shop", "drop table orders; create table later as select 7")
         self.sql("blog", "insert into orders values (0)")
         neighbour = self.s1.get("-n", "blog", "pod", "db-0")["metadata"]["uid"]
-        out = self.paste("Restore a claim")
+        out = self.paste("Restore a PVC")
         self.assertIn("goes to the trash of a1", out)
         self.assertNotIn("trial run", out)
         self.has_rows("shop", 1000)
