@@ -1,5 +1,6 @@
 """IPv6 cases for the classes of test_services.py and test_dual_stack.py."""
 
+import ipaddress
 import json
 import socket
 import subprocess
@@ -180,7 +181,7 @@ class TwoHostCases:
         container = {"name": "main", "image": "martlet.local/busybox:1",
                      "command": ["sh", "-c", script],
                      "env": [{"name": "ADDRESSES", "valueFrom": source}]}
-        if cls.RUNTIME == "containerd" and node == "server":
+        if cls.RUNTIME == "containerd" and name == "near":
             container["ports"] = [{"containerPort": 8080, "hostPort": 8088}]
         wait_for("the pod", lambda: cls.server.create("Pod", name, {
             "nodeName": node, "containers": [container], "terminationGracePeriodSeconds": 0}))
@@ -204,6 +205,21 @@ class TwoHostCases:
                          ["10.244.2.0/24", "fd00:244:0:2::/64"])
         hosts = self.server.kubectl("exec", "near", "--", "cat", "/etc/hosts").out
         self.assertIn(f"{self.near.address6}\tnear", hosts)
+
+    def test_the_host_forgets_the_last_holder_of_a_new_pods_addresses(self):
+        [route] = json.loads(self.server.run("ip", "-j", "route", "get", self.near.address).out)
+        for first in map(ipaddress.ip_address, (self.near.address, self.near.address6)):
+            self.server.run("ip", "-batch", "-", input="".join(
+                f"neighbour replace {first + step} lladdr 02:00:00:00:00:99 dev {route['dev']}\n"
+                for step in range(1, 10)))
+        self.addCleanup(self.server.run, "ip", "neighbour", "flush", "dev", route["dev"],
+                        "nud", "permanent")
+        pod = self.start_pod("heir", "server")
+        self.addCleanup(self.server.kubectl, "delete", "pod", "heir")
+        self.assertLess(ipaddress.ip_address(pod.address),
+                        ipaddress.ip_address(self.near.address) + 10)
+        for address in pod.address, pod.address6:
+            self.server.wait("heir", address, 8080)
 
     def test_a_policy_treats_the_proxies_of_both_hosts_alike(self):
         for family in "IPv4", "IPv6":

@@ -4,6 +4,7 @@
 
 #include <errno.h>
 #include <fcntl.h>
+#include <linux/rtnetlink.h>
 #include <net/if.h>
 #include <net/route.h>
 #include <netinet/in.h>
@@ -83,6 +84,28 @@ int martlet_add_ipv6(
     }
     close(descriptor);
     return error;
+}
+
+void martlet_forget_neighbour(const char *name, const uint8_t *address, uint8_t length) {
+    struct {
+        struct nlmsghdr header;
+        struct ndmsg neighbour;
+        struct rtattr attribute;
+        uint8_t address[16];
+    } request = {
+        .header = {.nlmsg_len = NLMSG_LENGTH(sizeof(struct ndmsg)) + RTA_LENGTH(length),
+                   .nlmsg_type = RTM_DELNEIGH,
+                   .nlmsg_flags = NLM_F_REQUEST},
+        .neighbour = {.ndm_family = length == 4 ? AF_INET : AF_INET6,
+                      .ndm_ifindex = (int)if_nametoindex(name)},
+        .attribute = {.rta_len = RTA_LENGTH(length), .rta_type = NDA_DST}};
+    if (length > sizeof request.address || request.neighbour.ndm_ifindex == 0) return;
+    memcpy(request.address, address, length);
+    int descriptor = socket(AF_NETLINK, SOCK_RAW | SOCK_CLOEXEC, NETLINK_ROUTE);
+    if (descriptor < 0) return;
+    // The kernel carries out the request within this call.
+    send(descriptor, &request, request.header.nlmsg_len, 0);
+    close(descriptor);
 }
 
 int martlet_enter_network(int other) {

@@ -12,6 +12,8 @@ extension CRIRuntime {
     ) async throws(RuntimeError) -> PodSandbox {
         let sandbox: PodSandbox = try await startSandbox(withUserNamespace(configuration))
         if !configuration.usesHostNetwork {
+            // The CNI plugin `bridge` 1.1 does not announce a pod's addresses.
+            network.forgetNeighbours([IPAddress(sandbox.ip), IPAddress(sandbox.ipv6)])
             try await stopIfUnserved(sandbox, nameservers: configuration.resolver.nameservers)
             warnIfOutsideRange(sandbox)
         }

@@ -112,7 +112,7 @@ package struct PodNetwork: Sendable {
         let link: String = linkName(address)
         var error: Int32 = unsafe martlet_net_attach(
             pid, bridge, link, address, prefixLength, gateway)
-        forgetNeighbour(address)
+        forgetNeighbours([IPAddress(v4: address), ipv6Address(matching: address)])
         if let mtu = node.mtu.map(Int32.init(clamping:)), mtu != 1_500 {
             if error == 0 { error = unsafe martlet_set_mtu(0, link, mtu) }
             if error == 0 { error = unsafe martlet_set_mtu(pid, "eth0", mtu) }
@@ -123,17 +123,13 @@ package struct PodNetwork: Sendable {
         return unsafe martlet_add_ipv6(pid, "eth0", own.bytes, 64, router.bytes)
     }
 
-    /// A restarted agent can reuse an address at once, and the host would go on sending to the
-    /// hardware address of its last holder for most of a minute.
-    private func forgetNeighbour(_ address: UInt32) {
-        // A `struct arpreq`, which has the address first and the interface at byte 52.
-        var request = Bytes(repeating: 0, count: 68)
-        unsafe request.withUnsafeMutableBytes { raw in
-            unsafe raw.storeBytes(of: sa_family_t(AF_INET), as: sa_family_t.self)
-            unsafe raw.storeBytes(of: address.bigEndian, toByteOffset: 4, as: UInt32.self)
+    /// Call this when a pod has got the addresses. The host would otherwise go on sending to the
+    /// hardware address of their last holder, for up to a minute.
+    package func forgetNeighbours(_ addresses: [IPAddress?]) {
+        guard isIsolated, node.cni == nil else { return }
+        for case let bytes? in addresses.map({ $0?.bytes }) {
+            unsafe martlet_forget_neighbour(bridge, bytes, UInt8(bytes.count))
         }
-        request.replaceSubrange(52..<52 + bridge.utf8.count, with: bridge.utf8)
-        _ = Self.control(SIOCDARP, &request)
     }
 
     /// Removes host ends that no pod of `addresses` owns, and a legacy bridge without pods.

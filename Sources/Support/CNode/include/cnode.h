@@ -19,6 +19,9 @@ int martlet_set_mtu(int32_t pid, const char *name, int mtu);
 int martlet_add_ipv6(
     int32_t pid, const char *name, const uint8_t *address, int prefix, const uint8_t *gateway);
 
+// Deletes the entry of an address of 4 or 16 bytes from the interface's ARP or NDP cache.
+void martlet_forget_neighbour(const char *name, const uint8_t *address, uint8_t length);
+
 // Whether the path is on an overlay file system, which cannot hold overlay layers.
 bool martlet_is_on_overlay(const char *path);
 
