@@ -26,6 +26,7 @@ def run_rounds(cluster: SoakCluster, options: argparse.Namespace) -> list[Counte
     names = (f"n{number}" for number in itertools.count(1_000_000))
     pids = cluster.own_processes()
     rounds: list[Counter[str]] = []
+    seen: set[str] = set()
     for number in range(1, options.rounds + 1):
         for load in [LOADS[name] for name in options.loads] * options.scale:
             load.run(cluster, list(itertools.islice(names, load.operations)))
@@ -38,6 +39,10 @@ def run_rounds(cluster: SoakCluster, options: argparse.Namespace) -> list[Counte
         if options.samples:
             options.samples.write_text(json.dumps(rounds))
         print(f"round {number} of {options.rounds} done", file=sys.stderr)
+        kinds = soak_gauges.request_kinds(cluster)
+        for kind in sorted(kinds - seen) if seen else []:
+            print(f"  new in the API's metrics: {kind}", file=sys.stderr)
+        seen |= kinds
     return rounds
 
 

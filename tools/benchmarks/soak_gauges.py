@@ -87,6 +87,12 @@ def of_files(top: str, label: str) -> Counter[str]:
     return gauges
 
 
+def request_kinds(cluster: SoakCluster) -> set[str]:
+    """The labels under which the API counts requests, which explain a step in its series."""
+    metrics = cluster.read("/metrics").decode()
+    return set(re.findall(r"(?m)^apiserver_request_total\{(.*)\}", metrics))
+
+
 def measure(cluster: SoakCluster) -> Counter[str]:
     gauges = of_processes()
     metrics = {"API": "/metrics"}
