@@ -70,7 +70,7 @@ def report(rounds: list[Counter[str]], shows_all: bool) -> tuple[str, bool]:
 def parse(arguments: list[str]) -> argparse.Namespace:
     parser = argparse.ArgumentParser(prog="tools/bench soak", description=__doc__)
     parser.add_argument("loads", nargs="*", help="by default all of: " + " ".join(LOADS))
-    parser.add_argument("--rounds", type=int, default=48)
+    parser.add_argument("--rounds", type=int, default=60)
     parser.add_argument("--scale", type=int, default=1, help="how often each load runs in a round")
     parser.add_argument("--rest-seconds", type=int, default=15, help="before each measurement")
     parser.add_argument("--runtime", choices=["containerd", "simulated"], default="containerd")
