@@ -50,6 +50,14 @@ import Testing
         #expect(steps.count == 3)
     }
 
+    @Test func theShortestPathOfThreeVotersNamesTheFirstFollower() throws {
+        let (violation, steps) = try broken("voters=3,entries=1,stalls=1") {
+            $0.hasPlantedBug = true
+        }
+        #expect(violation.message == "2 acknowledges entry 2, durable is 1")
+        #expect(steps[1] == "member 2 has its disk stall")
+    }
+
     @Test func thePlantedBugLosesAnAcknowledgedWrite() throws {
         let (violation, steps) = try broken("voters=3,entries=1,stalls=1,crashes=1") {
             $0.hasPlantedBug = true

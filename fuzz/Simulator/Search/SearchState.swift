@@ -21,10 +21,11 @@ struct SearchCluster: Numbered {
         return hash.value
     }
 
-    /// An arbitrary order, which picks one of several mirror images.
+    /// Picks one of several mirror images. Any order is sound. In this one the follower whose
+    /// state was met later comes first, so short paths name member 2 before member 3.
     func precedes(_ other: SearchCluster) -> Bool {
         for lane in lanes.indices where lanes[lane] != other.lanes[lane] {
-            return lanes[lane] < other.lanes[lane]
+            return lanes[lane] > other.lanes[lane]
         }
         return false
     }
