@@ -146,14 +146,17 @@ class InstantTests(TwoHosts, unittest.TestCase):
         self.assertRegex(out, f"s1: changed during the copy: no copy as of one instant|{SKEW}")
         self.ledger.await_writes()
 
-    def test_7_backup_now_shows_progress(self):
+    def test_7_backup_now_shows_progress_only_on_a_terminal(self):
         self.annotate("member-1", "s1", "timeout", "5m")
         self.annotate("member-1", "s1", "before", "until [ -e /data/go ]; do sleep 0.1; done")
         self.martlet("config set backup-volumes true")
         waiting = "waiting for the nodes to copy their volumes"
 
         wait_for("the progress of a backup that hangs", lambda: waiting in self.s1.run(
-            "timeout", "8", "martlet", "backup", "now", check=False).err)
+            "script", "-qec", "timeout --foreground 8 martlet backup now", "/dev/null",
+            check=False).out)
+        piped = self.s1.run("timeout", "8", "martlet", "backup", "now", check=False)
+        self.assertEqual((piped.code, piped.out, piped.err), (124, "", ""))
         (self.volume(self.s1, "member-1") / "go").touch()
         self.ledger.require_one_instant(self.martlet("backup now").out.split()[1])
 

@@ -21,16 +21,6 @@ package struct ProgressBar {
         draw(text)
     }
 
-    /// As `say`, but without a terminal it writes a line every five seconds.
-    package mutating func sayOrLog(_ text: String) {
-        guard !isShown else { return draw(text) }
-        guard MonotonicTime.now().milliseconds(since: max(start, lastDrawn)) >= 5_000 else {
-            return
-        }
-        lastDrawn = .now()
-        write(text + "\n")
-    }
-
     package mutating func update(done: UInt64, of total: UInt64) {
         let now = MonotonicTime.now()
         guard isShown, done == total || now.milliseconds(since: lastDrawn) >= 100 else { return }

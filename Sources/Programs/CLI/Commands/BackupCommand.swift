@@ -31,7 +31,7 @@ struct BackupCommand: ParsableCommand {
             discussion: """
                 The running server writes to its folder, and to the remote and the repository if \
                 the cluster has them. Exits with 1 if one of these gets no backup, and with 3 if \
-                a claim gets no good copy or damage remains. Progress goes to standard error.
+                a claim gets no good copy or damage remains. On a terminal, it shows progress.
                 """)
 
         @OptionGroup var place: AnyDirectoryFlags
@@ -41,7 +41,7 @@ struct BackupCommand: ParsableCommand {
                 var progress = ProgressBar()
                 defer { progress.finish() }
                 return try BackupAdministration(place.directory.load()).takeNow {
-                    progress.sayOrLog(ChangeText.printable($0))
+                    progress.say(ChangeText.printable($0))
                 }
             }
             for location in written { say("wrote \(ChangeText.printable(location))") }
