@@ -158,7 +158,13 @@ class PlantedMistakes(unittest.TestCase):
             if scene is self.scenes[0] or "resourcequota/small" in scene.objects:
                 scene.restart()
                 watch(scene)
-        self.assertEqual(self.martlet("why").out, "found nothing wrong with the cluster\n")
+
+        # After a restart, an autoscaler waits for the new pod's first sample.
+        def final_answer():
+            done = self.martlet("why", check=False)
+            return not done.out.startswith("found no fault so far") and done
+        done = wait_for("the end of all waiting", final_answer, PATIENCE)
+        self.assertEqual((done.code, done.out), (0, "found nothing wrong with the cluster\n"))
 
     def test_2_plan_foresees_them(self):
         def foresee(scene):
