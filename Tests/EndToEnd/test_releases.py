@@ -174,3 +174,8 @@ class Release06Tests(Release05Tests):
     release = "0.6"
     standard_class = "b1c4c430-635d-41d3-9b4d-c2672ffdb808"
     extends_pod_tokens = "true"
+
+
+class Release07Tests(Release06Tests):
+    release = "0.7"
+    standard_class = "d05af70a-f83b-4867-99a6-63e6304a86e7"
