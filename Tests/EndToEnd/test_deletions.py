@@ -184,6 +184,36 @@ class Deletions(unittest.TestCase):
         self.cluster.etcdctl("del", key)
         wait_for("the release", lambda: phase("a") == "Released")
 
+    def test_delete_lists_what_goes_and_asks_on_a_terminal(self):
+        require_isolated_root()
+        environment = {**os.environ, "HOME": str(self.folder), "KUBECONFIG": "", "SUDO_UID": "",
+                       "XDG_DATA_HOME": ""}
+        data = self.folder / ".local/share/martlet/clusters/shop"
+
+        def martlet(*words, answer=b""):
+            keyboard, terminal = pty.openpty()
+            self.addCleanup(os.close, keyboard)
+            self.addCleanup(os.close, terminal)
+            os.write(keyboard, answer)
+            return subprocess.run(
+                [MARTLET, *words], stdin=terminal, capture_output=True, text=True, timeout=180,
+                cwd=self.folder, env=environment, check=False)
+
+        self.addCleanup(martlet, "delete", "shop", "--yes")
+        started = martlet("start", "shop", "--runtime=simulated", "--replicas=1", "--nodes=1")
+        self.assertEqual(started.returncode, 0, started.stderr)
+        (data / "node-1/storage/pvc-a").mkdir(parents=True)
+        (data / "backups").mkdir(exist_ok=True)
+        martlet("backup", "save", str(data / "backups/inside.backup"), "--name=shop")
+        for naming in "shop", "--name=shop", f"--data-dir={data}":
+            declined = martlet("delete", naming, answer=b"\n")
+            self.assertEqual(declined.returncode, 1, declined.stderr)
+            for text in "storage/pvc-a", "inside.backup", "not confirmed":
+                self.assertIn(text, declined.stderr)
+        self.assertIn("running", martlet("list").stdout)
+        done = martlet("delete", "shop", answer=b"y\n")
+        self.assertEqual((done.returncode, data.exists()), (0, False), done.stderr)
+
     def test_reset(self):
         require_isolated_root()
         self.up()

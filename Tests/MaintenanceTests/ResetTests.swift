@@ -29,5 +29,12 @@ struct ResetTests {
         #expect(
             try ResetLosses.lines(in: local.load()) == ["volume \(local.path)/node-1/storage/pvc-a"]
         )
+        let deleted = local.path + "/node-1/storage/.trash/17/pvc-c"
+        try Files.makeDirectories(deleted)
+        try Files.write([], to: local.path + "/saved.backup")
+        try Files.write([0], to: local.path + "/backup.json")
+        #expect(
+            try Array(ResetLosses.lines(in: local.load()).dropFirst())
+                == ["deleted volume \(deleted)", "backup \(local.path)/saved.backup"])
     }
 }

@@ -11,7 +11,7 @@ import Views
 
 /// What a data directory holds that no new cluster would bring back. Blocking.
 package enum ResetLosses {
-    /// One line for each local volume and each backup inside the directory of a stopped cluster.
+    /// One line for each local volume, deleted ones too, and each backup inside the directory.
     package static func lines(in hostFiles: StoredHost) throws -> [String] {
         let directory: DataDirectory = hostFiles.directory
         let folders: [String] = try Files.directories(in: directory.path)
@@ -28,9 +28,14 @@ package enum ResetLosses {
             for name in try Files.directories(in: holder) where !name.hasPrefix(".") {
                 lines.append("volume \(holder)/\(name)" + (claims[name].map { ", of \($0)" } ?? ""))
             }
+            for time in try Files.directories(in: holder + "/.trash") where Int64(time) != nil {
+                let folder: String = "\(holder)/.trash/\(time)"
+                lines += try Files.directories(in: folder).map { "deleted volume \(folder)/\($0)" }
+            }
         }
         var known: [String: BackupListing.Entry] = [:]
-        for entry in try BackupListing.local(hostFiles) {
+        // These only add dates, so damaged settings do not hide the backups.
+        for entry in (try? BackupListing.local(hostFiles)) ?? [] {
             known[Files.resolved(entry.location) ?? entry.location] = entry
         }
         for (kind, path) in try StrayBackups.find(in: directory) {

@@ -94,7 +94,7 @@ check() {
     eventually expect 100 sql 'select count(*) from orders'
 
     step "deleting both leaves no file, rule, port or process"
-    for name in one two; do ada martlet delete $name; done
+    for name in one two; do ada martlet delete $name --yes; done
     expect .lock ls -A $clusters
     expect "$before" host_network
     # The scope of a cluster or a session stays for as long as it has a process.
@@ -103,7 +103,7 @@ check() {
     step "root's isolated cluster"
     unset KUBECONFIG
     starts_with_limits martlet start --name own --isolated --replicas 1
-    martlet delete own
+    martlet delete own --yes
     systemctl stop registry
     loginctl disable-linger ada
     dpkg --purge martlet

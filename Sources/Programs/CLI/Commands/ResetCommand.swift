@@ -45,7 +45,7 @@ struct ResetCommand: ReportingCommand, ClusterFlags {
         // The question lists backups that may lie in the volumes.
         if asks, geteuid() != 0 { try await SubordinateFiles.enter(for: directory) }
         try await HostReset(directory.load()).run(deletingData: deleteData) {
-            if asks { try await onThread { try Self.ask(about: directory) } }
+            if asks { try await onThread { try confirmDeletion(of: directory) } }
         }
     }
 
@@ -56,15 +56,5 @@ struct ResetCommand: ReportingCommand, ClusterFlags {
         throw CommandError(
             "\(directory.path) holds no cluster; to delete the files and volumes that its pods"
                 + " have left, run `rootlesskit rm -rf \(remains.joined(separator: " "))`")
-    }
-
-    private static func ask(about directory: DataDirectory) throws {
-        let losses: [String] = try ResetLosses.lines(in: directory.load())
-        let end: String = losses.isEmpty ? ". It holds no volumes or backups." : ", and:"
-        say(
-            "This deletes \(directory.path) with its store, keys and images\(end)",
-            to: STDERR_FILENO)
-        for line in losses { say("  " + line, to: STDERR_FILENO) }
-        try requireConfirmation()
     }
 }

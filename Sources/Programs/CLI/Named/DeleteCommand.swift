@@ -14,7 +14,10 @@ struct DeleteCommand: AsyncParsableCommand {
     static let configuration: CommandConfiguration = CommandConfiguration(
         commandName: "delete",
         abstract: "Stop a local cluster, and delete its data and its context.",
-        discussion: "Its volumes and its scheduled backups in the data directory go too.")
+        discussion: """
+            Its volumes and the backups in its data directory go too. On a terminal, it lists them \
+            and asks first.
+            """)
 
     @Argument(help: "The cluster's name.", completion: ShellCompletion.clusters)
     var name: String?
@@ -26,7 +29,7 @@ struct DeleteCommand: AsyncParsableCommand {
         completion: .directory)
     var dataDir: String?
 
-    @Flag(name: .shortAndLong, help: "Delete .martlet without asking.")
+    @Flag(name: .shortAndLong, help: "Delete without asking.")
     var yes: Bool = false
 
     func validate() throws {
@@ -48,6 +51,8 @@ struct DeleteCommand: AsyncParsableCommand {
             guard let name = name ?? flag.name ?? NamedCluster(at: directory)?.name else {
                 return try await deleteUnnamed(directory)
             }
+            // Before the lock, so that other clusters can start while the question is open.
+            try await confirm(try NamedCluster(existing: name).directory)
             let lock: DirectoryLock = try await onThread { try NamedCluster.lock() }
             defer { lock.release() }
             let cluster = try NamedCluster(existing: name)
@@ -76,7 +81,8 @@ struct DeleteCommand: AsyncParsableCommand {
                 "nothing is deleted, because \(directory.path) also holds what may be yours:"
                     + " \(names); move that away first")
         }
-        if dataDir == nil { try await confirmDefault(directory) }
+        if dataDir == nil { try requireNoOtherContext(directory) }
+        try await confirm(directory)
         // Without this file, no merged context can be recognized.
         let source: JSON = (try? UserKubeconfig.read(directory.kubeconfigPath)) ?? .null
         let isDotted: Bool = directory.path.hasSuffix("/.") || directory.path.hasSuffix("/..")
@@ -84,16 +90,18 @@ struct DeleteCommand: AsyncParsableCommand {
         try await Self.delete(DataDirectory(path), kubeconfigs: [], source: source)
     }
 
-    private func confirmDefault(_ directory: DataDirectory) async throws {
+    private func requireNoOtherContext(_ directory: DataDirectory) throws {
         if let other: DataDirectory = ContextNote.contextBesideFolder?.dataDirectory {
             throw CommandError(
                 "say which cluster to delete: --data-dir .martlet for this folder's, or"
                     + " \(ContextNote.flag(for: other)) for the current context's")
         }
         _ = ContextNote.tell(using: directory)
-        guard !yes else { return }
-        say("This deletes \(directory.path) with its volumes and backups.", to: STDERR_FILENO)
-        try await onThread { try requireConfirmation() }
+    }
+
+    private func confirm(_ directory: DataDirectory) async throws {
+        guard !yes, isatty(STDIN_FILENO) == 1, try Files.isPresent(directory.path) else { return }
+        try await onThread { try confirmDeletion(of: directory) }
     }
 
     private static func delete(_ directory: DataDirectory, kubeconfigs: [String], source: JSON)
