@@ -44,6 +44,65 @@ import Testing
         }
     }
 
+    @Test func aRestoreRaisesTheRevision() async throws {
+        let old = try await EmbeddedStore.open(root + "/old")
+        let saved = try await old.put("k", "saved".utf8)
+        try await old.snapshot(to: root + "/snapshot")
+        let seen = try await old.put("k", "lost".utf8)
+        try await old.close()
+        try await EmbeddedStore.restore(snapshot: root + "/snapshot", to: root + "/new")
+        #expect(!Files.exists(root + "/new/restoring"))
+        let new = try await EmbeddedStore.open(root + "/new")
+        #expect(try await new.put("k", "new".utf8) == saved + 1_000_000_001)
+        #expect(try await !new.compareAndSwap("k", revision: seen, to: "stale".utf8))
+        #expect(
+            await code { try await new.watch("k", after: seen).first { _ in true } } == .compacted)
+        try await new.close()
+        let replication = Replication(
+            name: "a", peers: ["a": "127.0.7.1:23821"], security: .plaintext)
+        #expect(
+            await code { try await EmbeddedStore.open(root + "/new", replication: replication) }
+                == .failed)
+    }
+
+    @Test func aReplicaThatKeptItsDirectoryCannotUndoARestore() async throws {
+        let peers = ["a": "127.0.7.1:23811", "b": "127.0.7.1:23812", "c": "127.0.7.1:23813"]
+        func replication(_ name: String) -> Replication {
+            Replication(name: name, peers: peers, security: .plaintext)
+        }
+        func open(_ name: String) -> Task<EmbeddedStore, any Error> {
+            let replication = replication(name)
+            return Task { try await .open("\(root)/\(name)", replication: replication) }
+        }
+        func restore(_ name: String) async throws {
+            Files.remove("\(root)/\(name)")
+            try await EmbeddedStore.restore(
+                snapshot: root + "/snapshot", to: "\(root)/\(name)", replication: replication(name))
+        }
+        func put(_ text: String, in store: EmbeddedStore) async {
+            while await code({ try await store.put("k", text.utf8) }) == .unavailable {}
+        }
+        var stores = ["a", "b", "c"].map(open)
+        try await put("saved", in: stores[2].value)
+        try await stores[2].value.snapshot(to: root + "/snapshot")
+        try await put("accident", in: stores[2].value)
+        for store in stores[...1] { try await store.value.close() }
+        for name in ["a", "b"] { try await restore(name) }
+        (stores[0], stores[1]) = (open("a"), open("b"))
+        #expect(try await stores[0].value.get("k")?.text == "saved")
+
+        // The old replica fails while it runs on, and when it is opened again.
+        #expect(await code { try await stores[2].value.put("k", "stale".utf8) } == .failed)
+        try await stores[2].value.close()
+        let error = await #expect(throws: EmbeddedStoreError.self) { try await open("c").value }
+        #expect(error?.description.contains("another store than those of a, b") == true)
+
+        try await restore("c")
+        stores[2] = open("c")
+        for store in stores { #expect(try await store.value.get("k")?.text == "saved") }
+        for store in stores { try await store.value.close() }
+    }
+
     @Test func badInputThrows() async throws {
         let store = try await EmbeddedStore.open(root)
         #expect(await code { try await store.put("", []) } == .invalidArgument)

@@ -61,6 +61,9 @@ public final class EmbeddedStore: Sendable {
         configuration.onFailure = { error in failure.withLock { $0 = EmbeddedStoreError(error) } }
         try await blocking { try Files.makeDirectories(directory) }
         if replication == nil {
+            if let id: UInt64 = try await storedClusterID(in: directory), try isAlone(id) {
+                configuration.clusterID = id
+            }
             configuration.isNewCluster = true
         } else {
             let found: (id: UInt64, mayBeNew: Bool) = try await cluster(of: configuration)
@@ -78,6 +81,7 @@ public final class EmbeddedStore: Sendable {
                 throw EmbeddedStoreError(.failed, "the log in \(directory) is missing")
             }
             while try await !store.isServing() {
+                try requireNoForeignMajority(replica)
                 let status: ReplicaStatus = replica.status
                 // Without a peer port, no other voter will ever answer.
                 if !configuration.listensForPeers, status.members.count > status.learners.count + 1
@@ -117,23 +121,6 @@ public final class EmbeddedStore: Sendable {
         }
     }
 
-    /// Fills a new directory from a snapshot. With replication, do so on every replica.
-    public static func restore(
-        snapshot: String, to directory: String, replication: Replication? = nil
-    ) async throws(EmbeddedStoreError) {
-        let settings: ReplicaSettings = try (replication ?? .alone).configuration(directory)
-            .settings
-        try await blocking {
-            guard try ReplicaDirectory(directory).readIdentity() == nil else {
-                throw EmbeddedStoreError(.invalidArgument, "\(directory) already holds a store")
-            }
-            try Files.makeDirectories(directory)
-            try ReplicaOpening.seed(
-                directory: directory, snapshot: snapshot, clusterID: settings.clusterID,
-                name: settings.name, members: settings.members)
-        }
-    }
-
     /// Until the task is cancelled. Only the leader compacts, in steps of a tenth of what is kept.
     private static func compact(_ replica: Replica, keeping kept: Int64) async {
         let store = LocalStore(replica)
@@ -154,7 +141,9 @@ public final class EmbeddedStore: Sendable {
             return try await body(replica, store)
         } catch {
             _ = try current()
-            throw EmbeddedStoreError(error)
+            let failure = EmbeddedStoreError(error)
+            if failure.code == .unavailable { try Self.requireNoForeignMajority(replica) }
+            throw failure
         }
     }
 
@@ -176,13 +165,9 @@ public final class EmbeddedStore: Sendable {
     private static func cluster(
         of configuration: ReplicaConfiguration
     ) async throws(EmbeddedStoreError) -> (id: UInt64, mayBeNew: Bool) {
-        let directory = ReplicaDirectory(configuration.directory)
-        if let identity = try await blocking({ try directory.readIdentity() }) {
+        if let id: UInt64 = try await storedClusterID(in: configuration.directory) {
             // A store without replication has no address that others could learn.
-            let alone: UInt64 = try Replication.alone.configuration(directory.path).clusterID
-            return (
-                identity.clusterID == alone ? configuration.clusterID : identity.clusterID, true
-            )
+            return (try isAlone(id) ? configuration.clusterID : id, true)
         }
         guard configuration.listensForPeers else { return (configuration.clusterID, true) }
         let isCancelled: Locked<Bool> = Locked(false)
@@ -203,8 +188,19 @@ public final class EmbeddedStore: Sendable {
         }
     }
 
+    private static func storedClusterID(
+        in directory: String
+    ) async throws(EmbeddedStoreError) -> UInt64? {
+        try await blocking { try ReplicaDirectory(directory).readIdentity()?.clusterID }
+    }
+
+    /// Whether the store with this id was created or restored without replication.
+    private static func isAlone(_ id: UInt64) throws(EmbeddedStoreError) -> Bool {
+        try id & peersMask == Replication.alone.configuration(".").clusterID
+    }
+
     /// Runs even in a cancelled task, so that `close` always closes.
-    private static func blocking<Value: Sendable>(
+    static func blocking<Value: Sendable>(
         _ body: @escaping @Sendable () throws -> Value
     ) async throws(EmbeddedStoreError) -> Value {
         let result: Result<Value, any Error> = await withCheckedContinuation { continuation in

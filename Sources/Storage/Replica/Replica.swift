@@ -119,6 +119,11 @@ public final class Replica: Sendable {
     public var electionMilliseconds: UInt64 { configuration.settings.electionMilliseconds }
     public var quotaBytes: UInt64 { configuration.settings.quotaBytes }
 
+    /// The members at whose addresses a replica of another cluster has answered last.
+    package var foreignPeers: [ReplicaMember] {
+        transport.currentLinks.filter(\.isForeign).map(\.member)
+    }
+
     public func peerURL(of member: ReplicaMember) -> String {
         (configuration.tls == nil ? "http://" : "https://") + member.peerAddress
     }

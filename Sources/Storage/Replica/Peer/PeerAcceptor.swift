@@ -175,7 +175,7 @@ final class PeerAcceptor: ChannelInboundHandler {
         // It has not begun, and will have more to say in a moment.
         if own == 0, transport.joinToken == 0 { return context.close(promise: nil) }
         guard hello.clusterID == transport.clusterID else {
-            return refuse("this is a replica of another cluster", context)
+            return refuse(PeerLink.foreignRefusal, context)
         }
         guard hello.to == own else {
             if invite(hello, context) { return }
@@ -225,7 +225,7 @@ final class PeerAcceptor: ChannelInboundHandler {
     private func report(_ hello: PeerHello, _ context: ChannelHandlerContext) {
         guard let reporter = transport.reporter else { return refuse("it is starting", context) }
         guard hello.clusterID == transport.clusterID else {
-            return refuse("this is a replica of another cluster", context)
+            return refuse(PeerLink.foreignRefusal, context)
         }
         state = .ended
         let channel: any Channel = context.channel

@@ -18,6 +18,9 @@ final class PeerLink: Sendable {
     /// A proxy in front of a peer that is not up may take a connection and never answer or end it.
     private static let answerPatience: TimeAmount = .seconds(5)
 
+    /// The refusal of a peer that has another cluster id.
+    static let foreignRefusal: String = "this is a replica of another cluster"
+
     /// What a link tells, on the event loop.
     enum Event: Sendable {
         case up
@@ -100,6 +103,9 @@ final class PeerLink: Sendable {
     }
 
     var isUp: Bool { state.withLock { $0.channel != nil } }
+
+    /// Whether the peer's last answer was that it belongs to another cluster.
+    var isForeign: Bool { state.withLock { $0.refusal == Self.foreignRefusal } }
 
     /// Queues whole frames; false if they were dropped.
     ///
