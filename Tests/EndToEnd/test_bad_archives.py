@@ -52,8 +52,8 @@ class BadArchiveTests(unittest.TestCase):
     def restore(self, folder, *flags):
         target = self.cluster.scratch + "/target"
         shutil.rmtree(target, ignore_errors=True)
-        done = run([MARTLET, "store", "snapshot", "restore", folder, "--data-dir", target, *flags],
-                   check=False)
+        done = run([MARTLET, "store", "snapshot", "restore", folder, "--data-dir", target,
+                    "--bump-revision=0", *flags], check=False)
         self.assertEqual(os.path.exists(target), done.code == 0, done)
         self.assertFalse([name for name in os.listdir(self.cluster.scratch)
                           if name not in ("data", "folder", "target")])

@@ -19,6 +19,9 @@ FROZEN = {"0.3": "40f9d92c24ff391d7d5f7d833cd50d0cef705d2edf30d90822879d25567a73
           "0.5": "eff81908580d24facc2731036bbeb7c7dd466a070a47bf5e499f88aa03d54c4b",
           "0.6": "f753b16707b2e5bd27fd47798d4c1c9558b47bd74f0bbc92170f077fc51a9d80"}
 COMMAND_KINDS = {"command", "option", "flag", "positional", "default", "value"}
+# Changed on purpose, each with an upgrade step in the changelog.
+WITHDRAWN = {"default martlet store recover --bump-revision 0",
+             "default martlet store snapshot restore --bump-revision 0"}
 
 
 class PromiseTests(unittest.TestCase):
@@ -27,7 +30,7 @@ class PromiseTests(unittest.TestCase):
     def check(self, present, kinds):
         self.assertTrue(RECORDS)
         for record in RECORDS:
-            recorded = set(record.read_text().splitlines())
+            recorded = set(record.read_text().splitlines()) - WITHDRAWN
             self.assertLessEqual(kinds, {line.split()[0] for line in recorded})
             self.assertEqual(promises.broken(recorded, present, kinds), [], record.stem)
 

@@ -29,7 +29,7 @@ class ReleaseChecks:
 
     def test_snapshot(self):
         run([MARTLET, "store", "snapshot", "restore", str(FOLDER / "backup.snapshot"),
-             "--data-dir", str(FOLDER / "restored"), "--replicas", "1"])
+             "--data-dir", str(FOLDER / "restored"), "--replicas", "1", "--bump-revision=0"])
         # A snapshot holds no volumes.
         for volumes in (FOLDER / "cluster").glob("*/storage"):
             shutil.copytree(volumes, FOLDER / "restored" / volumes.parent.name / "storage")

@@ -10,6 +10,7 @@ import unittest
 
 from cluster import MARTLET, Cluster, run, wait_for
 from etcd import WHEEL, Etcd
+from hosts import Lan
 from test_swap_etcd import stop_all, swap
 
 
@@ -42,9 +43,12 @@ class RestoredStore(unittest.TestCase):
         return out
 
     def test_the_store_commands(self):
+        restore = "snapshot", "restore"
         for *words, revision, why in (
-                ("snapshot", "restore", self.snapshot, 3, "as saved, with its history"),
-                ("snapshot", "restore", self.export, "--mark-compacted", 3, "as saved, without"),
+                (*restore, self.snapshot, 1_000_000_003, "which is 1000000000 above the saved 3"),
+                (*restore, self.snapshot, "--bump-revision=0", 3, "as saved, with its history"),
+                (*restore, self.export, "--bump-revision=0", "--mark-compacted", 3,
+                 "as saved, without"),
                 ("import", self.export, "--bump-revision=7", 10, "which is 7 above the saved 3")):
             with self.subTest(words):
                 cluster = self.new()
@@ -99,6 +103,24 @@ class RestoredStore(unittest.TestCase):
             link.sendall(b"GET / HTTP/1.1\r\n\r\n")
             wait_for("a real mistake is logged", lambda: "HTTP without TLS" in self.old.logs())
         self.assertEqual(self.old.logs().count("TLS from"), 1, self.old.logs())
+
+
+class RestoredCluster(unittest.TestCase):
+    def test_no_join_token_from_before_is_accepted(self):
+        lan = Lan()
+        self.addCleanup(lan.close)
+        server, agent = lan.add("server"), lan.add("agent")
+        server.start("server", "--cluster-init", "--runtime=process").ready()
+        token = server.token()
+        server.run("martlet", "backup", "save", "saved.backup")
+        server.stop()
+        server.run("martlet", "reset")
+        server.data.rename(server.home / "old")
+        server.start("server", "--cluster-init", "--restore=saved.backup").ready()
+        refused = agent.run("martlet", "agent", "--server", server.url, "--token", token,
+                            "--runtime=process", check=False)
+        self.assertIn("when a cluster is restored", refused.err)
+        agent.join("agent", server, "--runtime=process").ready()
 
 
 class SwappedQuota(unittest.TestCase):

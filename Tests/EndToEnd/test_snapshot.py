@@ -65,6 +65,11 @@ def state_hash(path):
     return json.loads(run([DUMP, path, "hash", "--json"]).out)
 
 
+def raised(state):
+    """The same keys, at the revision that a restore gives them."""
+    return {**state, "revision": state["revision"] + 1_000_000_000}
+
+
 class SnapshotTests(unittest.TestCase):
     @classmethod
     def setUpClass(cls):
@@ -225,7 +230,7 @@ class ScheduleTests(unittest.TestCase):
                 target = cluster.scratch + f"/at-{want['revision']}"
                 done = self.restore(folder, target, "--to-revision", str(want["revision"]))
                 self.assertEqual(done.code, 0, done)
-                self.assertEqual(state_hash(target + "/replica-1"), want)
+                self.assertEqual(state_hash(target + "/replica-1"), raised(want))
             beyond = self.restore(folder, cluster.scratch + "/beyond", "--to-revision", "99999")
             self.assertEqual(beyond.code, 1)
             self.assertFalse(os.path.exists(cluster.scratch + "/beyond"))
@@ -250,7 +255,7 @@ class ScheduleTests(unittest.TestCase):
         done = run(recover + ["--force-new-cluster"])
         self.assertIn("knew to be committed", done.out)
         self.assertTrue(os.path.exists(cluster.directory + "/before-recover/replica-2"))
-        self.assertEqual(state_hash(cluster.directory + "/replica-3")["hash"], want["hash"])
+        self.assertEqual(state_hash(cluster.directory + "/replica-3"), raised(want))
         # The archive is the old cluster's.
         cluster.flags = ["--store-only"]
         cluster.up()
@@ -308,7 +313,7 @@ class RetentionTests(unittest.TestCase):
         self.assertEqual(run([MARTLET, "store", "snapshot", "verify", file]).code, 0)
         run([MARTLET, "store", "snapshot", "restore", file, "--data-dir", target])
         self.assertEqual(state_hash(target + "/replica-1")["revision"],
-                         self.revision(os.path.basename(file)))
+                         self.revision(os.path.basename(file)) + 1_000_000_000)
 
     def serves(self, directory, revision):
         again = Cluster(directory=directory, nodes=0, flags=["--store-only"])

@@ -332,4 +332,4 @@ class SwapEtcd(unittest.TestCase):
              "--initial-advertise-peer-urls", peer])
         swap(etcd)
         etcd.wait()
-        self.assertEqual(contents(etcd), before)
+        self.assertEqual(contents(etcd), (before[0], before[1] + 1_000_000_000, *before[2:]))

@@ -1,9 +1,11 @@
 import Backup
 import Basics
+import Documents
 import Host
 import HostFiles
 import Keyspace
 import KeyspaceInspection
+import Objects
 import ReplicaCore
 import Restoring
 import Store
@@ -15,16 +17,25 @@ struct ClusterRecoveryTests {
     private var directory: DataDirectory { DataDirectory(folder.path + "/data") }
     private let key = Bytes("/kept".utf8)
 
-    /// A stopped cluster with one key at revision 2, one node, and only these replicas' folders.
+    /// A stopped cluster with one key at revision 2, then `more`, one node, and only these
+    /// replicas' folders.
     @discardableResult
-    private func layOut(replicas: Int, surviving: [Int]) throws -> ClusterLayout {
+    private func layOut(replicas: Int, surviving: [Int], more: [(String, Bytes)] = []) throws
+        -> ClusterLayout
+    {
         try folder.makeDirectory("keyspace")
         let keyspace = try Keyspace.open(directory: folder.path + "/keyspace")
         defer { keyspace.stop() }
         var history = HistoryImport(into: keyspace, compactRevision: 1)
-        let put = KeyValue(key: key, value: [7], createRevision: 2, modRevision: 2, version: 1)
-        try history.add(HistoryImport.Change(keyValue: put, sub: 0, isDelete: false))
-        try history.finish(revision: 2, index: 1, term: 1)
+        var revision: Int64 = 1
+        for (name, value) in [("/kept", [7])] + more {
+            revision += 1
+            let put = KeyValue(
+                key: Bytes(name.utf8), value: value, createRevision: revision,
+                modRevision: revision, version: 1)
+            try history.add(HistoryImport.Change(keyValue: put, sub: 0, isDelete: false))
+        }
+        try history.finish(revision: revision, index: 1, term: 1)
         let snapshot = folder.path + "/snapshot"
         _ = try SnapshotFile.save(keyspace.snapshot(clusterID: 0), to: snapshot)
         let layout = try directory.layOutNew(ClusterShape(replicaCount: replicas))
@@ -58,7 +69,7 @@ struct ClusterRecoveryTests {
         let old = try layOut(replicas: 3, surviving: [2])
         let outcome = try ClusterRecovery(dataDir: directory.path).run()
         let new = try directory.load().layout
-        #expect((outcome.survivor, outcome.revision, new.replicas.count) == (2, 2, 3))
+        #expect((outcome.survivor, outcome.revision, new.replicas.count) == (2, 1_000_000_002, 3))
         #expect(new.clusterID != old.clusterID && new.isBootstrapped && new.isRestored)
         try checkReplicas(of: new)
         #expect(try Files.entries(outcome.aside) == ["cluster.json", "replica-2"])
@@ -124,6 +135,26 @@ struct ClusterRecoveryTests {
         var recovery = ClusterRecovery(dataDir: directory.path)
         recovery.bumpRevision = bump
         #expect(try recovery.run().revision == revision)
+    }
+
+    @Test(arguments: [true, false], [0, 1_000] as [Int64])
+    func joinTokensEndUnlessTheKeysAreTheUsers(isKubernetes: Bool, bump: Int64) throws {
+        let object = StoredValue.encode(["metadata": ["name": "default"]])
+        let tokens = ["/martlet/tokens/1", "/registry/secrets/kube-system/bootstrap-token-abcdef"]
+        let others = [
+            "/registry/namespaces/default", "/registry/secrets/default/bootstrap-token-abcdef",
+            "/registry/secrets/kube-system/other",
+        ]
+        let value = isKubernetes ? object : Bytes("k8s\0".utf8)
+        try layOut(replicas: 3, surviving: [2], more: (tokens + others).map { ($0, value) })
+        var recovery = ClusterRecovery(dataDir: directory.path)
+        recovery.bumpRevision = bump
+        #expect(try recovery.run().revision == 7 + max(bump, isKubernetes ? 1 : 0))
+        var keys: Set<String> = []
+        _ = try KeyspaceInspector(directory: ReplicaDirectory(directory.replicaPath(3)).keyspace)
+            .values(.all, revision: 0) { keys.insert(String(decoding: $0.key, as: UTF8.self)) }
+            .get()
+        #expect(keys == Set(["/kept"] + others + (isKubernetes ? [] : tokens)))
     }
 
     @Test func aWitnessBecomesAServer() throws {

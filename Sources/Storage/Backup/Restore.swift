@@ -1,6 +1,7 @@
 import Basics
 public import Keyspace
 import Raft
+package import Store
 
 /// Works out the snapshot that a new cluster begins with: a saved one as it is, or what the
 /// archive of the log makes of it.
@@ -15,6 +16,8 @@ public struct Restore: Sendable {
     /// The bump is repeated until the revision is in a later multiple of it than this one.
     public var overtakenRevision: Int64 = 0
     public var marksCompacted = false
+    /// Names the keys of the restored state that the new cluster must not have.
+    package var outdatedKeys: (@Sendable (Keyspace) throws -> [KeyRange])?
 
     public init(source: String, archives: [String], goal: RestoreGoal) {
         self.source = source
@@ -47,7 +50,8 @@ public struct Restore: Sendable {
     /// - Parameter scratch: an empty folder for what is made on the way.
     public func prepare(scratch: String) throws(BackupError) -> Prepared {
         var prepared = try chooseSnapshot()
-        if goal == .snapshot, bumpRevision == 0, !marksCompacted { return prepared }
+        let isAsSaved: Bool = goal == .snapshot && bumpRevision == 0 && !marksCompacted
+        if isAsSaved, outdatedKeys == nil { return prepared }
         let directory = scratch + "/keyspace"
         let base = prepared.base
         _ = try Backup.keyspace { () throws(KeyspaceError) in
@@ -61,10 +65,14 @@ public struct Restore: Sendable {
         let behind: Int64 =
             bumpRevision > 0 ? overtakenRevision / bumpRevision - state.revision / bumpRevision : 0
         let (bump, marks) = (bumpRevision * (1 + max(0, behind)), marksCompacted)
+        let saved: Int64 = state.revision
+        try deleteOutdatedKeys(in: state)
+        if isAsSaved, state.revision == saved { return prepared }
         let clusterID = prepared.header.clusterID
         let path = scratch + "/restored.snapshot"
         prepared.header = try Backup.keyspace { () throws(KeyspaceError) in
-            try state.bumpRevision(by: bump, markCompacted: marks)
+            try state.bumpRevision(
+                by: max(0, saved + bump - state.revision), markCompacted: marks)
             return try SnapshotFile.save(
                 state.snapshot(
                     clusterID: clusterID, createdMilliseconds: WallTime.nowMilliseconds()),
@@ -72,6 +80,21 @@ public struct Restore: Sendable {
         }
         (prepared.path, prepared.bump) = (path, bump)
         return prepared
+    }
+
+    /// Takes one revision, if there are any.
+    private func deleteOutdatedKeys(in state: Keyspace) throws(BackupError) {
+        do {
+            guard let ranges: [KeyRange] = try outdatedKeys?(state), !ranges.isEmpty else { return }
+            let request = TransactionRequest(
+                success: ranges.map { .deleteRange(DeleteRangeRequest($0)) })
+            let entry = AppliedEntry(
+                index: state.appliedIndex + 1, term: state.appliedTerm,
+                command: .transaction(request))
+            for case .transaction(let result) in try state.apply([entry]) { _ = try result.get() }
+        } catch {
+            throw BackupError("cannot delete the keys that a restore makes invalid: \(error)")
+        }
     }
 
     // MARK: The base

@@ -30,7 +30,7 @@ package struct ClusterRecovery {
     package var replicas: Int?
     package var committedOnly: Bool = false
     /// 0 for none, except on a joined host.
-    package var bumpRevision: Int64 = 0
+    package var bumpRevision: Int64 = BackupRank.lineRevisions
 
     package init(dataDir: String) { self.dataDir = dataDir }
 
@@ -87,13 +87,12 @@ package struct ClusterRecovery {
         // The other hosts run on, and must list again if they have seen revisions that are lost.
         let needsGap: Bool = bumpRevision == 0 && DataDirectory(dataDir).isJoinedHost
         let bumpRevision: Int64 = needsGap ? BackupRank.lineRevisions : bumpRevision
-        guard bumpRevision > 0 else { return (recovered.path, recovered.header.revision) }
         var restore = Restore(source: recovered.path, archives: [], goal: .snapshot)
         restore.bumpRevision = bumpRevision
-        restore.marksCompacted = true
+        restore.marksCompacted = bumpRevision > 0
         let folder = scratch + "/bumped"
         try Files.ensureDirectory(folder, mode: 0o700)
-        let prepared = try restore.prepare(scratch: folder)
+        let prepared = try SavedStore(restore).prepare(scratch: folder).prepared
         return (prepared.path, prepared.header.revision)
     }
 

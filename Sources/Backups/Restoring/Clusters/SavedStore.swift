@@ -5,7 +5,7 @@ import Host
 import Keyspace
 
 /// Makes the snapshot that a new cluster begins with, from Martlet's snapshots or one of etcd.
-/// `store import`, `store snapshot restore` and `--restore` all go through it.
+/// `store import`, `store snapshot restore`, `store recover` and `--restore` all go through it.
 package struct SavedStore {
     package struct Outcome {
         package var prepared: Restore.Prepared
@@ -33,6 +33,7 @@ package struct SavedStore {
     /// - Parameter scratch: a folder for what is made on the way, as for `Restore.prepare`.
     package func prepare(scratch: String) throws -> Outcome {
         var restore: Restore = restore
+        restore.outdatedKeys = { try JoinTokens.ranges(in: $0) }
         var imported: EtcdDatabase.Imported?
         if isOfEtcd {
             restore.source = scratch + "/imported.snapshot"

@@ -4,6 +4,7 @@ package import Basics
 package enum HostKeys {
     package static let backupsPrefix: Bytes = Bytes("/martlet/backups/".utf8)
     package static let namePrefix: Bytes = Bytes("/martlet/hosts/".utf8)
+    package static let tokensPrefix: Bytes = Bytes("/martlet/tokens/".utf8)
 
     /// The key at which a server lists its backups.
     package static func backupsKey(_ server: String) -> Bytes { backupsPrefix + server.utf8 }

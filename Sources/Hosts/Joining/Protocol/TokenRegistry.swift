@@ -5,7 +5,6 @@ import Store
 
 /// The join tokens. The store holds only hashes of their secrets.
 struct TokenRegistry: Sendable {
-    private static let prefix: Bytes = Bytes("/martlet/tokens/".utf8)
     /// An expired token is kept for a while, so that its user is told why it fails.
     private static let retentionSeconds: Int64 = 7 * 86_400
     private static let lifetimeSecondsMax: Int64 = 3_660 * 86_400
@@ -13,7 +12,9 @@ struct TokenRegistry: Sendable {
     let store: any Store
 
     func all() async throws -> [TokenRecord] {
-        try await store.records(under: Self.prefix).map { try JoinCoding.decode($0.value) }
+        try await store.records(under: HostKeys.tokensPrefix).map {
+            try JoinCoding.decode($0.value)
+        }
     }
 
     func add(_ record: TokenRecord, now: WallTime) async throws {
@@ -36,7 +37,8 @@ struct TokenRegistry: Sendable {
 
     /// Throws unless the token lets a host join in this role.
     func require(_ text: String, for role: HostRole, now: WallTime) async throws {
-        let unknown: any Error = rejection(401, "the token is wrong or was deleted")
+        let unknown: any Error = rejection(
+            401, "the token is wrong or was deleted, as all tokens are when a cluster is restored")
         guard let token = JoinToken(text), let found = try await store.record(key(token.id)) else {
             throw unknown
         }
@@ -53,5 +55,5 @@ struct TokenRegistry: Sendable {
         }
     }
 
-    private func key(_ id: String) -> Bytes { Self.prefix + id.utf8 }
+    private func key(_ id: String) -> Bytes { HostKeys.tokensPrefix + id.utf8 }
 }

@@ -1,5 +1,6 @@
 import ArgumentParser
 import Backup
+import Catalogue
 import Host
 import HostFiles
 import Restoring
@@ -24,8 +25,8 @@ struct StoreRecover: ParsableCommand, ClusterFlags {
     var replicas: Int?
     @Flag(help: "Drop entries that are not known to be committed.")
     var committedOnly = false
-    @Option(help: "Add this to the revision to avoid reuse. On a joined host, 0 adds a billion.")
-    var bumpRevision: Int64 = 0
+    @Option(help: "Add this to the revision. 0 keeps it and the history, except on a joined host.")
+    var bumpRevision: Int64 = BackupRank.lineRevisions
 
     var clusterRequest: ClusterRequest? { cluster.request(local.dataDir) }
     private var directory: DataDirectory { cluster.request(local.dataDir).directory }

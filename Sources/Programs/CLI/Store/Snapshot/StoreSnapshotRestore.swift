@@ -1,6 +1,7 @@
 import ArgumentParser
 import Backup
 import Basics
+import Catalogue
 import EtcdAPI
 import EtcdMember
 import Glibc
@@ -33,9 +34,9 @@ struct StoreSnapshotRestore: ParsableCommand {
     var archive: [String] = []
     /// etcdutl takes it only together with --mark-compacted: a watch from a revision between the
     /// two would miss what the old cluster had there, without a word.
-    @Option(help: "Add this to the revision to avoid reuse; implies --mark-compacted.")
-    var bumpRevision: Int64 = 0
-    @Flag(help: "Compact to the newest revision, so that older watches are rejected.")
+    @Option(help: "Add this to the revision. 0 keeps it and the history.")
+    var bumpRevision: Int64 = BackupRank.lineRevisions
+    @Flag(help: "Drop the history also with --bump-revision 0.")
     var markCompacted = false
     @Flag(help: "Take a copy of etcd's member/snap/db, which has no hash.")
     var skipHashCheck: Bool = false
