@@ -1,11 +1,24 @@
 """Dual stack across two hosts, and what such a host shows to load balancers and charts."""
 
 import json
+import socket
+import struct
 import unittest
 
 from cluster import wait_for
 from dual_stack_cases import TwoHostCases, fetch
 from network import HOST
+
+
+def tunnelled(source, target, port, text):
+    """A datagram between two pods, as the VXLAN port of the target's host gets it."""
+    udp = struct.pack(">4H", port, port, 8 + len(text), 0) + text.encode()
+    addresses = socket.inet_aton(source) + socket.inet_aton(target)
+    header = struct.pack(">BBHIBBH", 0x45, 0, 20 + len(udp), 0, 64, 17, 0) + addresses
+    checksum = struct.pack(">H", -sum(struct.unpack(">10H", header)) % 0xffff)
+    macs = b"".join(b"\2v" + socket.inet_aton(pod)[:3] + b"\0" for pod in (target, source))
+    return (struct.pack(">II", 8 << 24, 1 << 8) + macs + b"\x08\0"
+            + header[:10] + checksum + addresses + udp)
 
 
 class Direct(TwoHostCases, unittest.TestCase):
@@ -16,6 +29,23 @@ class Direct(TwoHostCases, unittest.TestCase):
 class Overlay(TwoHostCases, unittest.TestCase):
     RUNTIME = "containerd"
     AGENT_HAS_IPV6 = False
+
+    def test_only_the_clusters_hosts_send_into_the_tunnel(self):
+        receiver = self.enterContext(self.near.open_socket(socket.SOCK_DGRAM))
+        receiver.bind(("", 9099))
+        senders = [("another machine", HOST, self.server.address),
+                   ("IPv6", HOST, self.server.address6),
+                   ("a pod of the other host", self.far, self.server.address),
+                   ("a pod of this host", self.near, self.server.address),
+                   ("the other host", self.agent, self.server.address)]
+        # In the second round, no datagram waits for its next hop's hardware address.
+        for _ in range(2):
+            for name, place, address in senders:
+                family = socket.AF_INET6 if ":" in address else socket.AF_INET
+                with place.open_socket(socket.SOCK_DGRAM, family=family) as sender:
+                    sender.sendto(
+                        tunnelled(self.far.address, self.near.address, 9099, name), (address, 8472))
+            self.assertEqual(receiver.recv(99), b"the other host")
 
     def test_a_host_port_answers_on_both_families(self):
         for address in self.server.address, self.server.address6:

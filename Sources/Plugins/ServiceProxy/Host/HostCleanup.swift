@@ -34,5 +34,6 @@ package enum HostCleanup {
             name == interface || ranges.contains { OverlayPlan.isDevice(name, of: $0) }
         }
         try await plan.enforce()
+        try await NftTable(VXLANGuard(table: table).table, kernel: kernel).remove()
     }
 }

@@ -112,6 +112,13 @@ public struct OverlayPlan: Sendable {
         return plan
     }
 
+    /// Removes the tunnel's device, and with it the routes through it.
+    var withoutTunnel: RoutingPlan {
+        var plan = RoutingPlan()
+        plan.ownsLink = { Self.isDevice($0, of: clusterRange) }
+        return plan
+    }
+
     /// All that leads to these peers. Of several with one range, the first by name gets it.
     package func routing(to peers: Set<Peer>, mtu: Int) -> RoutingPlan {
         var plan = RoutingPlan()
@@ -122,7 +129,8 @@ public struct OverlayPlan: Sendable {
             link.mtu = mtu
             if mode == .vxlan {
                 let port = Int(NetworkConstants.vxlanPort)
-                link.kind = .vxlan(id: 1, local: own.address, port: port, learns: false)
+                link.kind = .vxlan(
+                    id: VXLANGuard.networkID, local: own.address, port: port, learns: false)
                 link.mac = Self.mac(own)
             }
             plan.wanted.links = [link]

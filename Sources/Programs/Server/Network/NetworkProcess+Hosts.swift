@@ -86,7 +86,7 @@ extension NetworkProcess {
         guard let joined, let plan = overlayPlan(settings) else { return nil }
         return try Overlay(
             plan, mtu: joined.podMTU, identity: joined.wireGuard,
-            hostInterface: settings.interfaceName)
+            hostInterface: settings.interfaceName, table: settings.tableName)
     }
 
     func overlayPlan(_ settings: NetworkSettings) -> OverlayPlan? {
