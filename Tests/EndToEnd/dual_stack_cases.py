@@ -206,11 +206,14 @@ class TwoHostCases:
         hosts = self.server.kubectl("exec", "near", "--", "cat", "/etc/hosts").out
         self.assertIn(f"{self.near.address6}\tnear", hosts)
 
-    def test_the_host_forgets_the_last_holder_of_a_new_pods_addresses(self):
+    def test_the_host_and_its_pods_forget_the_last_holder_of_a_new_pods_addresses(self):
         [route] = json.loads(self.server.run("ip", "-j", "route", "get", self.near.address).out)
         for first in map(ipaddress.ip_address, (self.near.address, self.near.address6)):
             self.server.run("ip", "-batch", "-", input="".join(
                 f"neighbour replace {first + step} lladdr 02:00:00:00:00:99 dev {route['dev']}\n"
+                for step in range(1, 10)))
+            self.near.run("ip", "-batch", "-", input="".join(
+                f"neighbour replace {first + step} lladdr 02:00:00:00:00:99 dev eth0 nud stale\n"
                 for step in range(1, 10)))
         self.addCleanup(self.server.run, "ip", "neighbour", "flush", "dev", route["dev"],
                         "nud", "permanent")
@@ -218,6 +221,8 @@ class TwoHostCases:
         self.addCleanup(self.server.kubectl, "delete", "pod", "heir")
         self.assertLess(ipaddress.ip_address(pod.address),
                         ipaddress.ip_address(self.near.address) + 10)
+        for address in pod.address, pod.address6:
+            self.assertNotIn("00:99", self.near.run("ip", "neighbour", "show", address).out)
         for address in pod.address, pod.address6:
             self.server.wait("heir", address, 8080)
 

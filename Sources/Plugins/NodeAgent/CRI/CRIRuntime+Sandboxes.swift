@@ -14,6 +14,9 @@ extension CRIRuntime {
         if !configuration.usesHostNetwork {
             // The CNI plugin `bridge` 1.1 does not announce a pod's addresses.
             network.forgetNeighbours([IPAddress(sandbox.ip), IPAddress(sandbox.ipv6)])
+            if let id: String = state.value.sandboxes[sandbox.id]?.runtimeID {
+                try await host.blocking { [network] in network.announce(sandbox: id) }
+            }
             try await stopIfUnserved(sandbox, nameservers: configuration.resolver.nameservers)
             warnIfOutsideRange(sandbox)
         }

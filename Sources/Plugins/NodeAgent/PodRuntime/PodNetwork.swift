@@ -78,10 +78,18 @@ package struct PodNetwork: Sendable {
         unsafe isIsolated && node.cni == nil && (martlet_net_address(bridge) == 0 || isBridgeDown)
     }
 
-    private var isBridgeDown: Bool {
-        // A `struct ifreq`, which has the name first and the flags at byte 16.
-        var request = Bytes(bridge.utf8) + Bytes(repeating: 0, count: 40 - bridge.utf8.count)
-        return Self.control(SIOCGIFFLAGS, &request) && request[16] & UInt8(IFF_UP) == 0
+    private var isBridgeDown: Bool { Self.link(bridge, lacks: UInt8(IFF_UP)) }
+
+    /// False for a link that does not exist.
+    private static func link(_ name: String, lacks flag: UInt8) -> Bool {
+        var flags: Bytes = request(for: name)
+        return control(SIOCGIFFLAGS, &flags) && flags[16] & flag == 0
+    }
+
+    /// A `struct ifreq`, which has the name first and the value at byte 16.
+    private static func request(for name: String) -> Bytes {
+        let start = Bytes(name.utf8.prefix(15))
+        return start + Bytes(repeating: 0, count: 40 - start.count)
     }
 
     /// Returns whether the kernel has carried out the request.
@@ -117,10 +125,43 @@ package struct PodNetwork: Sendable {
             if error == 0 { error = unsafe martlet_set_mtu(0, link, mtu) }
             if error == 0 { error = unsafe martlet_set_mtu(pid, "eth0", mtu) }
         }
-        guard error == 0, let own = ipv6Address(matching: address),
+        if error == 0, let own = ipv6Address(matching: address),
             let router = ipv6Address(matching: gateway)
-        else { return error }
-        return unsafe martlet_add_ipv6(pid, "eth0", own.bytes, 64, router.bytes)
+        {
+            error = unsafe martlet_add_ipv6(pid, "eth0", own.bytes, 64, router.bytes)
+        }
+        if error == 0 { Self.announce(in: "/proc/\(pid)/ns/net", through: link) }
+        return error
+    }
+
+    /// Announces the addresses of a sandbox that the CNI plugins have just connected. Blocking.
+    package func announce(sandbox id: String) {
+        guard isIsolated, node.cni == nil, let found = Attachments(bridge: bridge).sandbox(id),
+            let namespace: String = found.namespace
+        else { return }
+        Self.announce(in: namespace, through: found.link)
+    }
+
+    /// Makes a pod's kernel send a gratuitous ARP request and an unsolicited neighbour
+    /// advertisement. Other pods would otherwise go on sending to the last holder of its addresses.
+    /// If this fails, they find the pod once their entries have expired.
+    private static func announce(in namespace: String, through hostEnd: String) {
+        // The bridge forwards only after the kernel has noticed the carrier, within a second.
+        let deadline: MonotonicTime = .now().advanced(milliseconds: 1_200)
+        while link(hostEnd, lacks: UInt8(IFF_RUNNING)), MonotonicTime.now() < deadline {
+            usleep(1_000)
+        }
+        let other: Int32 = unsafe open(namespace, O_RDONLY | O_CLOEXEC)
+        guard other >= 0 else { return }
+        defer { close(other) }
+        let own: Int32 = martlet_enter_network(other)
+        guard own >= 0 else { return }
+        defer { martlet_leave_network(own) }
+        KernelSettings.set("ipv4/conf/eth0/arp_notify", to: "1")
+        KernelSettings.set("ipv6/conf/eth0/ndisc_notify", to: "1")
+        // Setting the same hardware address counts as a change, which the kernel announces.
+        var address: Bytes = request(for: "eth0")
+        if control(SIOCGIFHWADDR, &address) { _ = control(SIOCSIFHWADDR, &address) }
     }
 
     /// Call this when a pod has got the addresses. The host would otherwise go on sending to the

@@ -11,6 +11,8 @@ struct Attachments: Sendable {
         let id: String
         /// The host's end of its link.
         let link: String
+        /// The path of its network namespace.
+        let namespace: String?
         let ports: [PortMapping]
     }
 
@@ -41,14 +43,23 @@ struct Attachments: Sendable {
         return new.values.sorted { $0.id < $1.id }
     }
 
+    /// Reads only the record of the sandbox with this id in the runtime. Blocking.
+    func sandbox(_ id: String) -> Sandbox? {
+        Self.folders.compactMap { try? Files.readTextIfPresent("\($0)/\(bridge)-\(id)-eth0") }
+            .compactMap(parse).first
+    }
+
     /// Nil for the incomplete file of a sandbox that is starting.
     private func parse(_ text: String) -> Sandbox? {
         guard let json = try? JSON.parse(Bytes(text.utf8)),
-            let link = json.path("result", "interfaces")?.elements
-                .first(where: { $0["sandbox"] == nil && $0.string("name") != bridge })
+            let interfaces: [JSON] = json.path("result", "interfaces")?.elements,
+            let link = interfaces.first(where: {
+                $0["sandbox"] == nil && $0.string("name") != bridge
+            })
         else { return nil }
         return Sandbox(
             id: json.string("containerId"), link: link.string("name"),
+            namespace: interfaces.compactMap { $0["sandbox"]?.stringValue }.first,
             ports: PortMapping.all(inCNIRecord: json))
     }
 }
