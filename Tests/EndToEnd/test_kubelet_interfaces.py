@@ -215,12 +215,12 @@ class StandardPort(unittest.TestCase):
         cluster.up()
         collector = cluster.pod("collector")
 
-        def summary(place, address, admin=True):
+        def summary(place, address, admin=True, through=None):
             connection = http.client.HTTPConnection(address, 10250)
             with tls_context(cluster, admin).wrap_socket(
                     place.open_socket(), server_hostname=address) as connection.sock:
                 try:
-                    connection.sock.connect((address, 10250))
+                    connection.sock.connect((through or address, 10250))
                 except ConnectionRefusedError:
                     return "refused"
                 connection.request("GET", "/stats/summary")
@@ -239,7 +239,23 @@ class StandardPort(unittest.TestCase):
             for place in collector, HOST:
                 expect(f"node-{number}", place, f"10.244.{number}.1")
         self.assertEqual(summary(collector, "10.244.1.1", admin=False), 401)
+        ports = [{"port": 10250}]
+        service = cluster.create("Service", "kubelet", spec={"ports": ports})["spec"]["clusterIP"]
+        cluster.create(
+            "EndpointSlice", "kubelet", {"kubernetes.io/service-name": "kubelet"},
+            "discovery.k8s.io/v1", addressType="IPv4", ports=ports,
+            endpoints=[{"addresses": ["10.244.2.1"]}])
+        for place in collector, HOST:
+            expect("node-2", place, "10.244.2.1", True, service)
+        cluster.create("NetworkPolicy", "scrape", version="networking.k8s.io/v1", spec={
+            "podSelector": {}, "policyTypes": ["Egress"],
+            "egress": [{"to": [{"ipBlock": {"cidr": "10.244.2.1/32"}}], "ports": ports}]})
+        collector.wait("dropped", "10.244.1.1", 9)
+        for through in None, service:
+            expect("node-2", collector, "10.244.2.1", True, through)
+        cluster.kubectl("delete", "networkpolicy", "scrape")
         configure("false")
+        expect("refused", collector, "10.244.2.1", True, service)
         expect("refused", collector, "10.244.1.1")
         configure("true")
         expect("node-1", collector, "10.244.1.1")

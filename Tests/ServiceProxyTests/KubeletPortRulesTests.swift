@@ -1,5 +1,9 @@
 import Basics
+import Documents
 import HostState
+import Kinds
+import Objects
+import Reconciling
 import ServiceProxy
 import Testing
 
@@ -30,5 +34,28 @@ struct KubeletPortRulesTests {
         let left = try #require(try rules(ports, [HostPort(10_250, at: IPAddress("10.244.1.1"))]))
         #expect(left.count == 2 && left.allSatisfy { $0.hasSuffix(":40002") })
         #expect(try rules(ports, [HostPort(10_250, isUDP: true)])?.count == 4)
+    }
+
+    @Test func anEgressRuleForTheStandardPortAllowsTheOwnOne() throws {
+        let redirects = try KubeletPortRules(table: "t", host: Samples().host)
+            .redirects(ports: ["node-1": 40_001, "node-2": 40_002], listening: [])
+        var compiler = PolicyCompiler(nodes: ["node-1"])
+        var pod = PodIdentity(uid: "1", namespace: "a", name: "p")
+        pod.labels = [:]
+        let record = PodRecord(pod, address: try #require(IPAddress("10.244.1.2")), token: "")
+        compiler.apply(records: ["node-1": [record]])
+        let rule: JSON = [
+            "to": [["ipBlock": ["cidr": "10.244.2.1/32"]]], "ports": [["port": 10_250]],
+        ]
+        let spec: JSON = ["podSelector": [:], "policyTypes": ["Egress"], "egress": [rule]]
+        let json: JSON = ["metadata": ["namespace": "a", "name": "p"], "spec": spec]
+        compiler.apply([Change(old: nil, new: Object(kind: .networkPolicy, json: json))])
+        compiler.compile()
+        compiler.apply(redirects: redirects)
+        compiler.compile()
+        let all: [String] = compiler.objects.values.flatMap(\.chains).flatMap(\.value)
+        #expect(
+            all.filter { $0.contains("dport 4000") }
+                == ["ip daddr 10.244.2.1 tcp dport 40002 accept"])
     }
 }

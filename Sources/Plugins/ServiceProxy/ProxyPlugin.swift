@@ -90,16 +90,21 @@ package final class ProxyPlugin: Sendable {
             }
     }
 
-    /// Takes the changes of a view of Services, EndpointSlices and Nodes.
-    package func observe(_ view: ClusterView, _ changes: [Change]) {
-        sources.withLock { observe(view, changes, &$0) }
+    /// Takes the changes of a view of Services, EndpointSlices and Nodes, and the host's present
+    /// `HostTopology.redirects`.
+    package func observe(
+        _ view: ClusterView, _ changes: [Change], redirects: [AddressPort: AddressPort] = [:]
+    ) {
+        sources.withLock { observe(view, changes, redirects, &$0) }
     }
 
     private func observe(
-        _ view: ClusterView, _ changes: [Change], _ sources: inout [String: Source]
+        _ view: ClusterView, _ changes: [Change], _ redirects: [AddressPort: AddressPort],
+        _ sources: inout [String: Source]
     ) {
         let old: HostTopology = host.withLock { $0 }
         var topology: HostTopology = old
+        topology.redirects = redirects
         let own: [Object?] = old.nodes.map { view.object(.node, "", $0.name) }
         for (index, node) in own.enumerated() {
             topology.nodes[index].zone = node?.label(ServiceLabels.zone)

@@ -18,19 +18,32 @@ package struct KubeletPortRules: Sendable {
         self.host = host
     }
 
-    /// The input for `nft` that replaces the table; nil if no node needs a rule.
+    /// By a node's address with port 10250, where its agent listens. The kernel translates a
+    /// connection only once, so a Service must lead there itself.
     ///
     /// - Parameters:
     ///   - ports: by node, the port that its status reports.
     ///   - listening: the host's sockets, which keep their connections at the nodes' addresses.
-    package func script(ports: [String: Int64], listening: [HostPort]) -> [String]? {
+    package func redirects(ports: [String: Int64], listening: [HostPort])
+        -> [AddressPort: AddressPort]
+    {
         let others: [HostPort] = listening.filter { !$0.isUDP && $0.number == Self.standard }
-        let rules: [String] = host.nodes.compactMap { node in
+        var found: [AddressPort: AddressPort] = [:]
+        for node in host.nodes {
             guard let own: UInt16 = ports[node.name].flatMap({ UInt16(exactly: $0) }),
                 own != 0, own != Self.standard,
                 !others.contains(where: { $0.isOpen(at: node.address) })
-            else { return nil }
-            return "ip daddr \(node.address) tcp dport \(Self.standard) dnat to :\(own)"
+            else { continue }
+            found[AddressPort(node.address, Self.standard)] = AddressPort(node.address, own)
+        }
+        return found
+    }
+
+    /// The input for `nft` that replaces the table with the `redirects`; nil if there are none.
+    package func script(ports: [String: Int64], listening: [HostPort]) -> [String]? {
+        let targets: [AddressPort] = redirects(ports: ports, listening: listening).values.sorted()
+        let rules: [String] = targets.map {
+            "ip daddr \($0.address) tcp dport \(Self.standard) dnat to :\($0.port)"
         }
         guard !rules.isEmpty else { return nil }
         let fromPods: [String] = rules.map { "ip saddr \(host.clusterRange) \($0)" }

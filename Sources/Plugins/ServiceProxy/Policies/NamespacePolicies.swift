@@ -10,6 +10,12 @@ import Reconciling
 ///
 /// Limits apply to the policies from the oldest on, so a new one never displaces an older one.
 struct NamespacePolicies {
+    /// A TCP port of this host that takes the connections for others.
+    struct StandIn {
+        let address: AddressPort
+        let originals: [AddressPort]
+    }
+
     private static let membersMax: Int = 100_000
     /// For a pod in a set: in its group, in the table last written, and in the script.
     private static let memberBytes: Int = 256
@@ -50,10 +56,10 @@ struct NamespacePolicies {
 
     /// The rules for the namespace's pods on this host. A pod with unknown labels is isolated.
     ///
-    /// A policy that lets pods reach one of `api.servers` also lets them reach `api.relay`.
+    /// A policy that lets pods reach one of a stand-in's originals also lets them reach that.
     mutating func objects(
         for namespace: String, _ book: AddressBook, _ labels: PodGroup.NamespaceLabels,
-        api: (relay: AddressPort, servers: [AddressPort])?, proxies: ProxySources,
+        standIns: [StandIn], proxies: ProxySources,
         memory: BudgetAccount?
     ) -> PolicyObjects {
         let pods: [IPAddress: PodIdentity] = book.local.filter { $0.value.namespace == namespace }
@@ -103,11 +109,12 @@ struct NamespacePolicies {
             if !proxies.isEmpty, let chain = policy.entries[.ingress] {
                 objects.chains[chain]? += policy.rules(for: proxies, labels)
             }
-            if let api, let chain = policy.entries[.egress],
-                api.servers.contains(where: policy.allowsEgress)
-            {
-                objects.chains[chain]?.append(
-                    "\(family.nft) daddr \(api.relay.address) tcp dport \(api.relay.port) accept")
+            if let chain = policy.entries[.egress] {
+                objects.chains[chain]? += standIns.filter {
+                    $0.originals.contains(where: policy.allowsEgress)
+                }.map {
+                    "\(family.nft) daddr \($0.address.address) tcp dport \($0.address.port) accept"
+                }
             }
             for criterion in policy.criteria {
                 objects.sets[criterion.name] = PolicyObjects.AddressSet(

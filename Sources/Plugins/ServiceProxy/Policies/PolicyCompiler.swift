@@ -21,6 +21,7 @@ package struct PolicyCompiler {
     private let family: IPFamily
     private var memory: BudgetAccount?
     private var apiServers: [AddressPort] = []
+    private var redirects: [AddressPort: AddressPort] = [:]
     private var book: AddressBook
     private var proxies: ProxySources
     private var haveProxiesChanged: Bool = false
@@ -99,6 +100,15 @@ package struct PolicyCompiler {
         outdated.formUnion(objects.keys)
     }
 
+    /// Takes the TCP ports of this host that lead to others. A rule that allows one also allows its
+    /// target, because policies see a connection after its translation.
+    package mutating func apply(redirects all: [AddressPort: AddressPort]) {
+        let own: [AddressPort: AddressPort] = all.filter { $0.key.address.family == family }
+        guard own != redirects else { return }
+        redirects = own
+        outdated.formUnion(objects.keys)
+    }
+
     /// Brings `objects` up to date, and returns the namespaces that needed work.
     @discardableResult
     package mutating func compile() -> Set<String> {
@@ -126,12 +136,16 @@ package struct PolicyCompiler {
         }
         outdated.formUnion(memory?.takeTurned().map(\.namespace) ?? [])
         let compiled: Set<String> = outdated.filter { policies[$0] != nil }
-        let api: (relay: AddressPort, servers: [AddressPort])? = apiRelay.map {
-            ($0, apiServers + [AddressPort($0.address, 6443)])
+        var standIns: [NamespacePolicies.StandIn] = redirects.sorted { $0.key < $1.key }.map {
+            NamespacePolicies.StandIn(address: $0.value, originals: [$0.key])
+        }
+        if let apiRelay {
+            let servers: [AddressPort] = apiServers + [AddressPort(apiRelay.address, 6443)]
+            standIns.append(NamespacePolicies.StandIn(address: apiRelay, originals: servers))
         }
         for namespace in compiled {
             let made: PolicyObjects? = policies[namespace]?.objects(
-                for: namespace, book, labels, api: api, proxies: proxies, memory: memory)
+                for: namespace, book, labels, standIns: standIns, proxies: proxies, memory: memory)
             objects[namespace] = made?.entrances.isEmpty == false ? made : nil
             if policies[namespace]?.isEmpty == true { policies[namespace] = nil }
         }

@@ -77,10 +77,10 @@ package final class PolicyEnforcer: Sendable {
     }
 
     /// Runs until the task is cancelled, and leaves the rules in place. `apiServers` gives the
-    /// endpoints for which the host's relay stands.
+    /// endpoints for which the host's relay stands, and `redirects` those of `HostTopology`.
     package func run(
         cache: ObjectCache, memory: SharedBudget, faults: FaultBoard,
-        apiServers: () -> [AddressPort]
+        apiServers: () -> [AddressPort], redirects: () -> [AddressPort: AddressPort]
     ) async {
         let wakeup = Wakeup()
         var agents = AgentFiles(directories, wakeup: wakeup)
@@ -109,6 +109,7 @@ package final class PolicyEnforcer: Sendable {
             for index in lanes.indices {
                 lanes[index].compiler.apply(changes)
                 lanes[index].compiler.apply(apiServers: apiServers())
+                lanes[index].compiler.apply(redirects: redirects())
             }
             // A cluster without policies does not pay for sending every pod to every host.
             if lanes.contains(where: \.compiler.hasPolicies), inputs.subscriptions.count == 1 {

@@ -38,6 +38,8 @@ public struct HostTopology: Sendable, Hashable {
     package var poolAddresses: Set<IPAddress> = []
     /// The ranges of the ServiceCIDRs, as the proxy last found them.
     package var addedServiceRanges: [IPNetwork] = []
+    /// TCP endpoints on this host that another table redirects, as the proxy last found them.
+    package var redirects: [AddressPort: AddressPort] = [:]
     /// Takes the traffic for the `kubernetes` Service, because it knows which servers answer.
     public var apiRelay: AddressPort?
     /// The source of the host's own packets to Services, where all hosts share `hostAddress`.

@@ -44,14 +44,18 @@ struct PortEndpoints {
         ready = [Entry(backend: backend, endpoint: DiscoveryV1.Endpoint())]
     }
 
-    init(_ port: CoreV1.ServicePort, _ index: Index, _ family: IPFamily) {
+    init(_ port: CoreV1.ServicePort, _ index: Index, on host: HostTopology) {
+        let family: IPFamily = host.family
+        let redirects: [AddressPort: AddressPort] =
+            TransportProtocol(field: port.protocol) == .tcp ? host.redirects : [:]
         for (number, slice) in index[Self.key(port.protocol, port.name)] ?? [] {
             for endpoint in slice.endpoints {
                 guard let address = IPAddress(routable: endpoint.addresses.first ?? "", family)
                 else {
                     continue
                 }
-                let entry = Entry(backend: AddressPort(address, number), endpoint: endpoint)
+                let listed = AddressPort(address, number)
+                let entry = Entry(backend: redirects[listed] ?? listed, endpoint: endpoint)
                 let conditions: DiscoveryV1.EndpointConditions = endpoint.conditions
                 if conditions.ready != false {
                     ready.append(entry)

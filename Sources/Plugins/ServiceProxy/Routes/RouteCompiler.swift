@@ -53,7 +53,7 @@ public struct RouteCompiler {
             let name: String =
                 "\(metadata.namespace)/\(metadata.name)/\(transport.rawValue)/\(number)"
             guard ports[name] == nil else { continue }
-            var endpoints = PortEndpoints(port, index, host.family)
+            var endpoints = PortEndpoints(port, index, on: host)
             if isAPI, number == 443, let relay = host.apiRelay {
                 endpoints = PortEndpoints(only: relay)
             }

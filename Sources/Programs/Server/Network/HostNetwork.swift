@@ -86,9 +86,10 @@ struct HostNetwork: Sendable {
             Set(families.indices.filter { families[$0].proxy != nil }))
         await withDiscardingTaskGroup { tasks in
             tasks.addTask {
-                await policies?.run(cache: cache, memory: process.memory, faults: process.faults) {
-                    process.apiServers
-                }
+                await policies?.run(
+                    cache: cache, memory: process.memory, faults: process.faults,
+                    apiServers: { process.apiServers },
+                    redirects: { process.kubeletRedirects.current })
             }
             tasks.addTask { await process.names.keep { process.serverHosts } }
             tasks.addTask { await serveHealth(group) }

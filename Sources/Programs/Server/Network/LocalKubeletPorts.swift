@@ -42,9 +42,11 @@ struct LocalKubeletPorts: Sendable {
                 pass in
                 let wanted: [String: Int64] = ports.withLock { $0 }
                 guard isOn.withLock({ $0 }), !wanted.isEmpty else {
+                    process.kubeletRedirects.set([:])
                     return try await table.remove()
                 }
                 let listening: [HostPort] = try await onThread { HostPort.listening() }
+                process.kubeletRedirects.set(rules.redirects(ports: wanted, listening: listening))
                 try await table.hold(
                     rules.script(ports: wanted, listening: listening), isPoll: pass.isPoll)
             }

@@ -46,6 +46,7 @@ package struct NetworkProcess: Sendable {
     let proxyMetrics: ProxyMetrics = ProxyMetrics()
     let proxyHealth: ProxyHealth = ProxyHealth()
     let faults: FaultBoard = FaultBoard()
+    let kubeletRedirects: KubeletRedirects = KubeletRedirects()
 
     package init(
         hostFiles: StoredHost, kubernetes: KubernetesOptions, link: SupervisorLink?
@@ -257,12 +258,14 @@ package struct NetworkProcess: Sendable {
             indexes: [.endpointSlice: [.label]])
         var isFirst: Bool = true
         let progress = ProgressCounter("following Services")
-        await memory.run(follower) { view, changes in
+        await kubeletRedirects.run(follower, memory) { view, changes in
             progress.begin()
             defer { progress.end() }
             await network.observe(view, changes)
             if kubernetes.isEnabled(.proxy) {
-                for proxy in network.proxies { proxy.observe(view, changes) }
+                for proxy in network.proxies {
+                    proxy.observe(view, changes, redirects: kubeletRedirects.current)
+                }
             } else {
                 for proxy in network.proxies {
                     if isFirst { proxy.observe(ClusterView(kinds: []), []) }
