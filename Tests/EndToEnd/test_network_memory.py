@@ -8,6 +8,7 @@ import os
 import pathlib
 import random
 import re
+import signal
 import socket
 import struct
 import threading
@@ -15,7 +16,7 @@ import unittest
 
 from api_client import Client
 from cluster import run, wait_for
-from costly_objects import SHAPES
+from costly_objects import SHAPES, with_paths
 from gateway_objects import PLURALS, install
 from ingress_objects import BACKEND_ADDRESS, IngressCluster, ingress, service
 
@@ -88,7 +89,7 @@ class HTTP2Client:
 
 
 class BudgetCase(unittest.TestCase):
-    # The cap allows for the copies of the objects, a compilation under way, and the allocator.
+    # The cap allows for a compilation under way and the allocator.
     budget_mib, cap_mib = 64, 128
 
     def setUp(self):
@@ -104,7 +105,8 @@ class BudgetCase(unittest.TestCase):
         paths = []
         for item in items:
             kind, version = item["kind"], item["apiVersion"]
-            plural = (PLURALS | {"Ingress": "ingresses"}).get(kind, kind.lower() + "s")
+            irregular = PLURALS | {"Ingress": "ingresses", "NetworkPolicy": "networkpolicies"}
+            plural = irregular.get(kind, kind.lower() + "s")
             root = "api" if version == "v1" else "apis"
             path = f"/{root}/{version}/namespaces/{namespace}/{plural}"
             item["metadata"]["namespace"] = namespace
@@ -246,6 +248,63 @@ class Objects(BudgetCase):
             for path in paths:
                 self.assertEqual(self.api.ask("DELETE", path)[0], 200)
         self.assertLessEqual({one["namespace"] for one in self.refused()}, set(tenants))
+
+    def saved_mib(self):
+        files = pathlib.Path(self.cluster.directory, "network", "last-known").iterdir()
+        return sum(file.stat().st_size for file in files) / (1 << 20)
+
+    def test_unread_metadata_is_not_kept_and_survives_a_status(self):
+        notes = {"example.com/note": "x" * 200_000}
+        made = [ingress("noted", "quiet"), *service("noted", [1]),
+                {"apiVersion": "networking.k8s.io/v1", "kind": "NetworkPolicy",
+                 "metadata": {"name": "noted"}, "spec": {"podSelector": {}}}]
+        for item in made:
+            item["metadata"]["annotations"] = notes
+        path = self.create("quiet", *reversed(made))[-1]
+        wait_for("the status", lambda: self.api.ask("GET", path)[1]["status"]["loadBalancer"])
+        self.assertEqual(self.api.ask("GET", path)[1]["metadata"]["annotations"], notes)
+        self.assertEqual(self.status("noted"), 200)
+        self.assertLess(self.saved_mib(), 0.1)
+
+    def test_large_objects_cost_only_their_own_namespace(self):
+        def large(name, key):
+            made = ingress(name, "greedy")
+            made["metadata"]["annotations"] = {"nginx.ingress.kubernetes.io/" + key: "x" * 200_000}
+            return made
+
+        def expect(*statuses):
+            wait_for(f"{statuses}", lambda: statuses == tuple(
+                self.status(name) for name in ("quiet", "greedy", "last")), seconds=90)
+
+        self.serve("greedy", OneWorker())
+        paths = self.create("greedy", *(large(f"large-{n}", "cors-x") for n in range(60)))
+        self.create("greedy", large("last", "cors-x"))
+        wait_for("a refusal", lambda: "large-25" in [one["name"] for one in self.refused()])
+        expect(200, 200, 404)
+        # Broader rules must not answer in place of one that restricts access.
+        paths += self.create("greedy", large("guard", "configuration-snippet"))
+        expect(200, 503, 404)
+        os.kill(int(self.process.name), signal.SIGKILL)
+        self.create("quiet", ingress("later", "quiet"))
+        wait_for("the end of the process", lambda: not self.process.exists())
+        wait_for("the next process", lambda: run(
+            ["curl", "-sf", "-m", "20", "--noproxy", "*", "-H", "Host: later.test",
+             f"http://127.0.0.1:{self.cluster.http_port}/"], check=False).code == 0, seconds=90)
+        expect(200, 503, 404)
+        self.assertLess(self.saved_mib(), 6)
+        for path in paths:
+            self.api.ask("DELETE", path)
+        expect(200, 200, 200)
+
+    def test_long_repetitions_are_refused_before_they_are_expanded(self):
+        before = self.peak_mib()
+        for tenant in self.add_tenants(4):
+            texts = [f"/{n}" + "a{0,999}b{0,999}" * 62 for n in range(20)]
+            self.create(tenant, with_paths(tenant, texts, use_regex="true"))
+        for tenant in range(4):
+            wait_for("the warning", lambda tenant=tenant: "2000 instructions" in
+                     self.cluster.kubectl("get", "events", "-n", f"tenant-{tenant}").out)
+        self.assertLess(self.peak_mib() - before, 24)
 
     def test_displaced_objects_return(self):
         def heavy(name):

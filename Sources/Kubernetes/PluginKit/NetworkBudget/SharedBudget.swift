@@ -26,36 +26,60 @@ public final class SharedBudget: Sendable {
         var wakeups: [ObjectIdentifier: Wakeup] = [:]
     }
 
-    private let limitBytes: Int
+    package let limitBytes: Int
+    let copies: Locked<CopyLedger>
     fileprivate let state: Locked<State>
 
     /// The default is more than any host has.
     public init(limitBytes: Int = 1 << 42) {
         self.limitBytes = limitBytes
+        copies = Locked(CopyLedger(limitBytes: limitBytes / 4))
         state = Locked(State(ledgers: [limitBytes / 2, limitBytes / 4].map(Ledger.init)))
     }
 
-    /// What the admitted objects leave to connections: at least a quarter.
+    /// What the admitted objects leave to connections: at least an eighth.
     public var connectionBytes: Int {
-        state.withLock { $0.ledgers.reduce(limitBytes) { $0 - $1.admittedBytes } }
+        let left: Int = state.withLock { $0.ledgers.reduce(limitBytes) { $0 - $1.admittedBytes } }
+        return max(limitBytes / 8, left - copies.withLock { $0.heldBytes })
     }
 
     /// Grows whenever a claim is newly refused, or no longer.
     public var generation: Int { state.withLock { $0.generation } }
 
-    /// An event for each refused claim.
+    /// An event for each refused claim, and those of `refusedCopies`.
     public var warnings: [EventRecord] {
         let (refused, consequences) = state.withLock {
             ($0.ledgers.flatMap(\.refused.values), $0.consequences)
         }
-        return refused.joined().compactMap { key, claim in
-            guard let consequence = consequences[key.account] else { return nil }
-            var event: EventRecord = claim.refusal
-            event.message =
-                "\(consequence) on this host: the namespace would exceed its share of the network"
-                + " process's \(limitBytes >> 20) MiB"
-            return event
+        let events: [EventRecord] = refused.joined().compactMap { key, claim in
+            consequences[key.account].map { explained(claim.refusal, by: $0) }
         }
+        return events + refusedCopies
+    }
+
+    /// An event for some of the objects of which the process keeps no copy.
+    package var refusedCopies: [EventRecord] {
+        copies.withLock { $0.refusals }.map { event in
+            let isPolicy: Bool = event.regarding.kind == .networkPolicy
+            return explained(
+                event,
+                by: isPolicy
+                    ? "The policy allows nothing, and all pods of its namespace are isolated"
+                    : "It is ignored")
+        }
+    }
+
+    /// Whether the process lacks the copy of any object of the namespace.
+    package func refusesCopies(in namespace: String) -> Bool {
+        copies.withLock { $0.refusesObjects(in: namespace) }
+    }
+
+    private func explained(_ refusal: EventRecord, by consequence: String) -> EventRecord {
+        var event: EventRecord = refusal
+        event.message =
+            "\(consequence) on this host: the namespace would exceed its share of the network"
+            + " process's \(limitBytes >> 20) MiB"
+        return event
     }
 
     /// The namespaces in which a Secret or a ConfigMap is refused.

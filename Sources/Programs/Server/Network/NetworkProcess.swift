@@ -91,10 +91,10 @@ package struct NetworkProcess: Sendable {
             Announcer(.pool, host: $0.identity.name, store: remote, log: log)
         }
         let store = LastKnownStore(
-            remote, folder: "\(directory.path)/\(Self.name)/last-known",
+            BudgetedStore(remote, trimmer: .forIngress, memory: memory),
+            folder: "\(directory.path)/\(Self.name)/last-known",
             nodes: nodeDirectories, log: log)
-        let cache = ObjectCache(
-            store: store, scope: .perKind, log: log)
+        let cache = ObjectCache(store: store, scope: .perKind, limits: cacheLimits, log: log)
         let network = await HostNetwork(self, settings, group: group)
         let ways: LocalIngress? = network.proxies.isEmpty ? nil : LocalIngress(self, settings)
         let ingress: IngressPlugin? = await startIngress(settings, store, cache, group, ways)
@@ -113,8 +113,9 @@ package struct NetworkProcess: Sendable {
                 tasks.addTask {
                     let name: String = joined?.identity.name ?? hostName()
                     await NetworkWarnings(store: store, hostName: name, log: log).run {
-                        network.proxies.flatMap(\.warnings) + (network.policies?.warnings ?? [])
-                            + memory.warnings
+                        postRefusedCopies()
+                        return network.proxies.flatMap(\.warnings)
+                            + (network.policies?.warnings ?? []) + memory.warnings
                     }
                 }
                 tasks.addTask { await servers.follow(channel) }
@@ -143,6 +144,21 @@ package struct NetworkProcess: Sendable {
         }
         await network.remove()
         channel.close()
+    }
+
+    /// Decoded documents and queued changes come on top of the copies that the budget counts.
+    private var cacheLimits: ObjectCache.Limits {
+        var limits = ObjectCache.Limits()
+        limits.sweepBytes = min(limits.sweepBytes, memory.limitBytes / 16)
+        limits.subscriptionBytes = min(limits.subscriptionBytes, memory.limitBytes / 8)
+        return limits
+    }
+
+    /// The ingress cannot report an Ingress that it never gets.
+    private func postRefusedCopies() {
+        let refused: [EventRecord] = memory.refusedCopies.filter { $0.regarding.kind == .ingress }
+        faults.set(
+            refused.map { NetworkFault(.unusable, $0.regarding, $0.message) }, from: "copies")
     }
 
     /// Lets connections to these ports of Gateways pass the host's guard, and competes with them

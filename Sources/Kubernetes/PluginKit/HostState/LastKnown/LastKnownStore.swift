@@ -156,6 +156,11 @@ public final class LastKnownStore: Store {
             state.idleSweeps[name] = 0
         }
         copies.replace(name, with: whole.keyValues)
+        // Many large Secrets would otherwise wait in memory for a slower disk.
+        if first.range.end == .single, whole.keyValues.contains(where: { $0.value.count > 1 << 15 })
+        {
+            await copies.keep { _ in true }
+        }
         return whole
     }
 

@@ -16,11 +16,15 @@ final class ObjectWatcher: Sendable {
     /// Each watch takes a stream of the store connection. Further objects are polled.
     private static let watchesMax: Int = 500
     private static let namespaceWatchesMax: Int = 250
+    /// An object is charged only once it has been read.
+    private static let namespaceReadsMax: Int = 8
 
     let memory: SharedBudget
     private let store: any Store
     /// By namespace.
     private let watches: Locked<[String: Int]> = Locked([:])
+    /// By namespace, those that read and then those that wait.
+    private let readers: Locked<[String: [Wakeup]]> = Locked([:])
 
     init(store: any Store, memory: SharedBudget) {
         self.store = store
@@ -39,7 +43,7 @@ final class ObjectWatcher: Sendable {
         var failures: Int = 0
         while !Task.isCancelled {
             do {
-                var response: RangeResponse = try await store.range(RangeRequest(range))
+                var response: RangeResponse = try await read(range, in: object.namespace)
                 account.claim(try Self.claims(response.keyValues, as: object), replacing: [object])
                 let isRefused: Bool = account.refuses(object)
                 guard !Task.isCancelled else { return }
@@ -62,6 +66,27 @@ final class ObjectWatcher: Sendable {
                 try? await Task.sleep(for: .milliseconds(200 * min(failures, 10)))
             }
         }
+    }
+
+    private func read(_ range: KeyRange, in namespace: String) async throws -> RangeResponse {
+        let turn = Wakeup()
+        readers.withLock { $0[namespace, default: []].append(turn) }
+        defer {
+            readers.withLock { lines in
+                lines[namespace]?.removeAll { $0 === turn }
+                if lines[namespace]?.isEmpty == true { lines[namespace] = nil }
+            }
+            for next in reading(in: namespace) { next.signal() }
+        }
+        while !reading(in: namespace).contains(where: { $0 === turn }) {
+            try Task.checkCancellation()
+            await turn.wait()
+        }
+        return try await store.range(RangeRequest(range))
+    }
+
+    private func reading(in namespace: String) -> [Wakeup] {
+        readers.withLock { Array($0[namespace, default: []].prefix(Self.namespaceReadsMax)) }
     }
 
     /// The address pool is a setting of the cluster, which no tenant may displace.

@@ -13,6 +13,8 @@ struct GatewayMemory: Sendable {
     /// The namespaces with refused Secrets or CAs, as of `generation`.
     var lackingCredentials: Set<String> = []
     var generation: Int = 0
+    /// The stand-ins for guarded routes and BackendTLSPolicies that are not loaded.
+    var missingGuards: Set<ObjectReference> = []
 
     init(routes: BudgetAccount) {
         self.routes = routes
@@ -53,8 +55,19 @@ extension GatewayPlan {
         !host.isOnlyHost && !memory.refusedRoutes.isDisjoint(with: routes.children[holder] ?? [])
     }
 
+    /// Whether a route of that namespace must not reach a Service of the other, because a guard
+    /// that is not loaded may concern it.
+    func lacksGuard(forRoutesOf own: String, toServicesOf other: String) -> Bool {
+        memory.missingGuards.contains {
+            $0.namespace == ($0.kind == GatewayAPI.backendTLSPolicy ? other : own)
+        }
+    }
+
     /// Whether a host with more memory may give the object another status.
     func withholdsStatus(of reference: ObjectReference) -> Bool {
+        if !host.isOnlyHost, memory.routes.budget.refusesCopies(in: reference.namespace) {
+            return true
+        }
         if routes.all[reference] != nil {
             return !host.isOnlyHost && memory.refusedRoutes.contains(reference)
         }

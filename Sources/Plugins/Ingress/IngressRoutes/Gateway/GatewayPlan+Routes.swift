@@ -217,6 +217,12 @@ extension GatewayPlan {
         guard permits(target, from: route) else {
             throw Fault("RefNotPermitted", "no ReferenceGrant allows \(name)")
         }
+        guard !lacksGuard(forRoutesOf: route.namespace, toServicesOf: target.namespace) else {
+            throw Fault(
+                "LimitExceeded",
+                "\(name) is closed: a BackendTLSPolicy or a route with a guard is not loaded,"
+                    + " because its namespace would exceed \(NamespaceRoutes.memoryLimit)")
+        }
         guard let port = backend.port else {
             throw Fault("BackendNotFound", "\(name) needs a port")
         }

@@ -155,6 +155,10 @@ package struct GatewayPlan: Sendable {
                 areListenersStale = true
             }
         case GatewayAPI.referenceGrant: applyGrant(change)
+        case _ where reference.name == MissingGuard.name:
+            memory.missingGuards.remove(reference)
+            if !change.isDeletion { memory.missingGuards.insert(reference) }
+            staleRoutes.formUnion(routes.outcomes.keys)
         default:
             sources[reference] = change.cachedNew
             staleStatuses.insert(reference)

@@ -61,6 +61,9 @@ enum TextMatch: Sendable {
         guard !text.contains("\\p"), !text.contains("\\P") else {
             throw .unsupported("the pattern \(text) uses a Unicode class")
         }
+        guard !PathPattern.repeatsTooMuch(text) else {
+            throw .unsupported("the pattern \(text) is too large")
+        }
         let compiled: RegularExpression
         do {
             // By itself first: `a)|(b` is valid only inside the group, which it would leave.

@@ -1,4 +1,5 @@
 import Kinds
+import NetworkBudget
 import ObjectCache
 package import Objects
 package import Reconciling
@@ -13,6 +14,8 @@ package struct NamespaceObjects: Sendable {
 
     let namespace: String
     let ingresses: [CachedObject]
+    /// Whether an Ingress that restricts access is missing, for lack of memory.
+    let lacksGuard: Bool
     let services: [CachedObject]
     let slices: [CachedObject]
     private var classes: [String: NetworkingV1.IngressClassSpec] = [:]
@@ -20,7 +23,9 @@ package struct NamespaceObjects: Sendable {
 
     package init(_ view: ClusterView, namespace: String) {
         self.namespace = namespace
-        ingresses = view.entries(.ingress, index: .namespace, key: namespace)
+        let listed: [CachedObject] = view.entries(.ingress, index: .namespace, key: namespace)
+        ingresses = listed.filter { $0.name != MissingGuard.name }
+        lacksGuard = ingresses.count < listed.count
         services = view.entries(.service, index: .namespace, key: namespace)
         slices = view.entries(.endpointSlice, index: .namespace, key: namespace)
         for object in view.all(.ingressClass) {

@@ -80,6 +80,13 @@ package struct NamespaceRoutes: Sendable {
         let served: [CompiledIngress] = entries.filter(\.isServed).map(\.ingress)
         lookup.charge(served, to: memory.backends)
         for ingress in served {
+            if objects.lacksGuard {
+                closeHosts(of: ingress)
+                warn(
+                    ingress.identity, Self.limitReason,
+                    "its routes are closed: an Ingress that restricts access is not loaded, because"
+                        + " the namespace would exceed \(Self.memoryLimit)")
+            }
             for text in ingress.problems { warn(ingress.identity, "Unsupported", text) }
             let name: String = ingress.className ?? NamespaceObjects.className
             if objects.hasParameters(class: name) {

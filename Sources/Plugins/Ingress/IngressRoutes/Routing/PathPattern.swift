@@ -37,6 +37,8 @@ package final class PathPattern: Sendable {
             return (nil, "uses a Unicode class, which is not supported", 0)
         }
         let limit: Int = IngressLimits.patternInstructions
+        let tooLarge: String = "compiles to more than \(limit) instructions"
+        if repeatsTooMuch(text) { return (nil, tooLarge, limit) }
         do {
             let compiled = try RegularExpression(
                 "(?is)^" + text, memoryBytes: IngressLimits.patternMemoryBytes)
@@ -44,7 +46,30 @@ package final class PathPattern: Sendable {
         } catch {
             guard error.isTooLarge else { return (nil, "is not valid RE2: \(error)", 0) }
         }
-        return (nil, "compiles to more than \(limit) instructions", limit)
+        return (nil, tooLarge, limit)
+    }
+
+    /// Whether the counts in `{n}` and `{n,m}` add up to far more instructions than are allowed.
+    /// RE2 writes each repetition out before its limit on memory applies, which can take 15 MB.
+    static func repeatsTooMuch(_ text: String) -> Bool {
+        var rest: ArraySlice<UInt8> = Bytes(text.utf8)[...]
+        var total: Int = 0
+        while let byte: UInt8 = rest.popFirst() {
+            if byte == UInt8(ascii: "\\") {
+                // The braces of `\x{...}` hold a character's code.
+                if rest.popFirst() == UInt8(ascii: "x"), rest.first == UInt8(ascii: "{") {
+                    rest = rest.dropFirst()
+                }
+            } else if byte == UInt8(ascii: "{") {
+                let inner: ArraySlice<UInt8> = rest.prefix(10).prefix { $0 != UInt8(ascii: "}") }
+                let counts: [UInt16] = inner.split(separator: UInt8(ascii: ",")).compactMap {
+                    UInt16(String(decoding: $0, as: UTF8.self))
+                }
+                // RE2 refuses a count over 1000 by itself.
+                total += min(Int(counts.max() ?? 0), 1_000)
+            }
+        }
+        return total > 2 * IngressLimits.patternInstructions
     }
 
     var isPlainText: Bool { size == 0 }
