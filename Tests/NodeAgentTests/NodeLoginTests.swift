@@ -61,13 +61,56 @@ import Testing
     @Test(arguments: [
         #""auths": {"r.test": {"auth": "hush"}}"#, #""auths": {"r.test": {"password": 1}}"#,
         #""auths": {"r.test": "hush"}"#, #""auths": hush"#, #""credsStore": "pass""#,
+        #""auths": {"r.test": {}}, "CredHelpers": {"r.test": "pass"}"#,
+        #""auths": {"r.test": {}}"#, #""auths": {"r.test": {"identity_token": "hush"}}"#,
+        #""auths": {"r.test": {"RegistryToken": "hush"}}"#,
+        #""auths": {"r.test": {"registrytoken": "hush", "username": "u"}}"#,
+        #""auths": {"r.test": {"auth": "Omh1c2g="}}"#, #""auths": {"r.test": {"auth": "dTr/"}}"#,
+        #""auths": {}, "r.test": {"auth": "dTpwdw=="}"#,
+        #""auths": {"r.test/*": {"auth": "dTpwdw=="}}"#,
+        #""auths": {"r.test/web:1": {"auth": "dTpwdw=="}}"#,
+        #""auths": {"oci://u:hush@r.test": {"auth": "dTpwdw=="}}"#,
+        #""auths": {"https://r.test/?hush": {"auth": "dTpwdw=="}}"#,
+        #""auths": {"r.test ": {"auth": "dTpwdw=="}}"#, #""auths": {"": {"auth": "dTpwdw=="}}"#,
     ])
-    func `What cannot be read is reported with its line`(member: String) async throws {
+    func `What cannot be used is reported with its line`(member: String) async throws {
         try write("config.json", "{\n\(member)}")
         let logins = NodeLogins(kubeletRoot: folder, settings: NodeSettings())
         #expect(try await found(logins, "r.test/web") == [])
         #expect(
             reports.map { $0.contains("config.json: line 2: ") && !$0.contains("hush") } == [true])
+    }
+
+    @Test(
+        arguments: ["config.json", ".dockercfg"],
+        ["a.r.test", "HTTPS://A.R.test/v2/", "https://x:y@a.r.test", "*.r.test/Team", "a*.*.test"])
+    func `Every way to name a registry works in both files`(file: String, key: String) async throws
+    {
+        let entry: String = #"{"\#(key)": {"auth": "dTpwdw==", "email": "e"}}"#
+        try write(file, file == ".dockercfg" ? entry : #"{"auths": \#(entry)}"#)
+        let logins = NodeLogins(kubeletRoot: folder, settings: NodeSettings())
+        #expect(try await found(logins, "a.r.test/team/web") == ["u:pw"])
+        #expect(try await found(logins, "r.test/team/web") == [])
+        #expect(reports == [])
+    }
+
+    @Test(arguments: [("", [":t"]), ("dTo=", [":t"]), ("dTpwdw==", ["u:t", ":t"])])
+    func `An identity token is sent without a user name`(auth: String, sent: [String]) async throws
+    {
+        try write("config.json", #"{"r.test": {"auth": "\#(auth)", "identitytoken": "t"}}"#)
+        let image: ImageReference = try #require(ImageReference("r.test/web"))
+        let logins: [RegistryLogin] = await NodeLogins(
+            kubeletRoot: folder, settings: NodeSettings()
+        )
+        .matching(image, now: start) { reports.append($0) }
+        #expect(logins.map { "\($0.sentUser):\($0.identityToken)" } == sent && reports == [])
+    }
+
+    @Test func `Faults beyond the first few are counted`() async throws {
+        let entries: [String] = (0..<10).map { #""r\#($0).test": {}"# }
+        try write("config.json", "{\(entries.joined(separator: ","))}")
+        _ = try await found(NodeLogins(kubeletRoot: folder, settings: NodeSettings()), "web")
+        #expect(reports.count == 7 && reports.last?.hasSuffix("4 more cannot be used") == true)
     }
 
     @Test(arguments: [("Image", "11234"), ("Registry", "11123"), ("Global", "11112")])

@@ -35,8 +35,9 @@ extension NodeAgent {
                 let secret: Object = try await access(for: pod).require(
                     .secret, namespace: pod.namespace, name: reference.name)
                 own +=
-                    RegistryLogin.entries(of: secret) {
-                        problem = problem ?? "Secret \"\(reference.name)\": \($0)"
+                    RegistryLogin.entries(of: secret) { text in
+                        problem =
+                            (problem.map { $0 + "; " } ?? "Secret \"\(reference.name)\": ") + text
                     } ?? []
             } catch {
                 problem = error.message

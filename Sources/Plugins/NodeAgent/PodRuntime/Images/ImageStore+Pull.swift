@@ -44,7 +44,7 @@ extension ImageStore {
         var auth: CRIAuthConfig?
         if let login {
             auth = CRIAuthConfig()
-            auth?.username = login.user
+            auth?.username = login.sentUser
             auth?.password = login.password
             auth?.identityToken = login.identityToken
             if let audience { auth?.serverAddress = audience }

@@ -100,11 +100,13 @@ package struct CredentialProvider: Sendable, Hashable {
         let parsed: Duration? = given.stringValue.flatMap { Duration(parsing: $0) }
         guard given.isNull || parsed != nil else { throw invalid("cacheDuration") }
         let servers: JSON = json["auth"] ?? .null
-        var isValid: Bool = servers.isNull || servers.objectValue != nil
-        let logins = RegistryLogin.entries(servers.objectValue ?? JSONObject(), secret: nil) {
-            _, _ in isValid = false
+        guard servers.isNull || servers.objectValue != nil else { throw invalid("auth") }
+        var logins: [RegistryLogin] = []
+        for server in servers.objectValue ?? JSONObject() {
+            let (login, problem) = RegistryLogin.read(server.value, for: server.key, secret: nil)
+            guard problem == nil else { throw invalid("auth") }
+            logins.append(login)
         }
-        guard isValid else { throw invalid("auth") }
         return Answer(logins: logins, cacheKey: key, lifetime: parsed ?? lifetime)
     }
 

@@ -2,7 +2,7 @@ package import Basics
 import Host
 package import Resources
 
-/// The logins that serve every pod of a node: those of `config.json` in the kubelet's folder, and
+/// The logins that serve every pod of a node: those of Docker's files in the kubelet's folder, and
 /// those of credential providers. The files are read anew for each image.
 package final class NodeLogins: Sendable {
     private struct Key: Hashable {
@@ -10,13 +10,13 @@ package final class NodeLogins: Sendable {
         let scope: String
     }
 
-    private let file: String
+    private let files: [String]
     private let settings: NodeSettings
     private let cache: Locked<[Key: (logins: [RegistryLogin], end: MonotonicTime)]> = Locked([:])
     private let turns: Turns = Turns()
 
     package init(kubeletRoot: String, settings: NodeSettings) {
-        file = kubeletRoot + "/config.json"
+        files = [kubeletRoot + "/config.json", kubeletRoot + "/.dockercfg"]
         self.settings = settings
     }
 
@@ -26,13 +26,17 @@ package final class NodeLogins: Sendable {
     {
         var found: [RegistryLogin] = []
         var providers: [CredentialProvider] = []
-        do {
-            let bytes: Bytes = try await onThread { [file] in
-                try Files.isPresent(file) ? Files.read(file) : Bytes("{}".utf8)
-            }
-            found +=
-                RegistryLogin.entries(inFile: bytes, secret: nil) { report("\(file): \($0)") } ?? []
-        } catch { report("\(error)") }
+        for file in files {
+            do {
+                let bytes: Bytes = try await onThread {
+                    try Files.isPresent(file) ? Files.read(file) : Bytes("{}".utf8)
+                }
+                found +=
+                    RegistryLogin.entries(inFile: bytes, secret: nil) {
+                        report("\(file): \($0)")
+                    } ?? []
+            } catch { report("\(error)") }
+        }
         if let path = settings.providerConfiguration, let programs = settings.providerPrograms {
             do {
                 providers = try await onThread {

@@ -4,10 +4,10 @@ import Documents
 
 /// The credentials for a registry, from a pull Secret or from the node.
 public struct RegistryLogin: Sendable, Hashable {
-    private let pattern: ImagePattern
+    let pattern: ImagePattern
     public internal(set) var user: String = ""
     public internal(set) var password: String = ""
-    var identityToken: String = ""
+    package internal(set) var identityToken: String = ""
     /// The uid of its Secret; nil for a login of the node.
     private let secret: String?
 
@@ -23,6 +23,10 @@ public struct RegistryLogin: Sendable, Hashable {
         logins.filter { $0.pattern.covers(image) }
             .sorted { $0.pattern.path.count > $1.pattern.path.count }
     }
+
+    /// The user name for the runtime. Given one, containerd disregards the identity token, beside
+    /// which `docker login` stores a name without a password.
+    package var sentUser: String { password.isEmpty && !identityToken.isEmpty ? "" : user }
 
     /// Tells credentials apart without holding them.
     package var fingerprint: String {
@@ -42,7 +46,8 @@ public struct RegistryLogin: Sendable, Hashable {
         let text: String = auth.filter { !$0.isWhitespace }
         let padding = String(repeating: "=", count: (4 - text.utf8.count % 4) % 4)
         guard let pair: Bytes = try? Base64.decode(text + padding).get(),
-            let colon: Int = pair.firstIndex(of: UInt8(ascii: ":"))
+            let colon: Int = pair.firstIndex(of: UInt8(ascii: ":")),
+            String(validating: pair, as: UTF8.self) != nil
         else { return text.isEmpty }
         user = String(decoding: pair[..<colon], as: UTF8.self)
         password = String(decoding: pair[(colon + 1)...], as: UTF8.self)
