@@ -66,10 +66,40 @@ import Testing
         #expect(try merged(text).text == "root = \"/r\"\n[\(Self.cri)]\n" + rest)
     }
 
+    @Test func `A file of version 4 adds to the tables that its plugins come from`() throws {
+        let text: String = """
+            version = 4
+            [plugins]
+            'io.containerd.server.v1.grpc'.max_recv_message_size = 1
+            'io.containerd.server.v1.grpc-tcp' = {address = 'a', max_recv_message_size = 1}
+            'io.containerd.server.v1.metrics'.address = 'b'
+            'io.containerd.cri.v1.runtime'.stats_collect_period = '2s'
+            'io.containerd.cri.v1.images'.stats_collect_period = 3
+            """
+        let file = try TOMLSettings(text, file: "f")
+        let additions: TOMLSettings = try DropIns.additions(in: file, to: TOMLSettings())
+        #expect(
+            additions.text == """
+                [grpc]
+                max_recv_message_size = 1
+                tcp_address = "a"
+                [metrics]
+                address = "b"
+                [plugins."io.containerd.cri.v1.runtime"]
+                stats_collect_period = "2s"
+                [\(Self.cri)]
+                stats_collect_period = 3
+
+                """)
+        // containerd 2.3 prints its configuration in that version, whichever it has read.
+        try DropIns.requireKnown(additions, in: file)
+    }
+
     @Test func `A file may leave the CNI folders empty, but not change them`() throws {
         let key: String = Self.cri + ".cni.bin_dirs = "
+        let empty: String = "\(key)[]\n\(Self.cri).cni.bin_dir = ''"
         let base = try TOMLSettings(key + "['/a']", file: "base")
-        let same = try DropIns.additions(in: TOMLSettings(key + "[]", file: "f"), to: base)
+        let same = try DropIns.additions(in: TOMLSettings(empty, file: "f"), to: base)
         #expect(same.values.isEmpty)
         #expect(throws: ConfigurationError.self) {
             try DropIns.additions(in: TOMLSettings(key + "['/b']", file: "f"), to: base)
@@ -101,7 +131,10 @@ import Testing
         "root = '/other'", "version = 1", "a = b", "a = 'b", "[a", "a = 1 2", "plugins = 1",
         "root.a = 1", "first = 2", "a.SystemdCgroup = true", "\(cri).registry.configs.a.b = 'c'",
         "a = " + String(repeating: "[", count: 40), String(repeating: "a.", count: 40) + "a = 1",
-        "a = 1 é", "[[[", "a = 01",
+        "a = 1 é", "[[[", "a = 01", "version = 5",
+        "plugins.'io.containerd.server.v1.grpc'.address = '/other'",
+        "plugins = {'io.containerd.server.v1.grpc'.max_a = 1,"
+            + " 'io.containerd.server.v1.grpc-tcp'.max_a = 2}",
     ])
     func `A refusal names the file and the line`(text: String) throws {
         let error = try #require(throws: ConfigurationError.self) {

@@ -16,6 +16,16 @@ package enum DropIns {
             "containerd.runtimes.runc.options.Root", "cni.bin_dir", "cni.bin_dirs", "cni.conf_dir",
         ].map { cri + $0.split(separator: ".").map(String.init) }
 
+    /// Version 4 has moved these tables into plugins. `prefix` begins their keys in version 2.
+    private static let servers: [String: (table: String, prefix: String)] = [
+        "io.containerd.server.v1.grpc": ("grpc", ""),
+        "io.containerd.server.v1.grpc-tcp": ("grpc", "tcp_"),
+        "io.containerd.server.v1.ttrpc": ("ttrpc", ""),
+        "io.containerd.server.v1.debug": ("debug", ""),
+        "io.containerd.server.v1.metrics": ("metrics", ""),
+        "io.containerd.metrics.v1.grpc-prometheus": ("metrics", ""),
+    ]
+
     /// A file's settings under the keys of version 2. Throws for one that would undo `base`.
     package static func additions(in file: TOMLSettings, to base: TOMLSettings) throws
         -> TOMLSettings
@@ -26,10 +36,15 @@ package enum DropIns {
             let isRegistry: Bool =
                 key.starts(with: cri + ["registry"]) && key.dropFirst(3).first != "headers"
             if key == ["version"] {
-                if !["2", "3"].contains(value.text) { throw value.fault("version must be 2 or 3") }
+                guard ["2", "3", "4"].contains(value.text) else {
+                    throw value.fault("version must be 2, 3 or 4")
+                }
             } else if owned.contains(key) || isRegistry {
                 if value.unquoted == base.values[key]?.unquoted ?? "[]" { continue }
-                if key.last == "bin_dirs", value.unquoted == "[]" { continue }
+                // containerd 2.1 prints both of these keys, and one of them is empty.
+                if ["bin_dir", "bin_dirs"].contains(key.last), ["", "[]"].contains(value.unquoted) {
+                    continue
+                }
                 throw value.fault(
                     isRegistry
                         ? "registries are set with --registries"
@@ -38,6 +53,9 @@ package enum DropIns {
                 let driver = base.cgroupDriver
                 if value.text == "\(driver == .systemd)" { continue }
                 throw value.fault("this node uses the \(driver) driver; remove SystemdCgroup")
+            } else if let other = result.values[key], other.text != value.text {
+                throw value.fault(
+                    "\(TOMLSettings.name(given)) must have the same value as \(other.origin)")
             } else {
                 result.values[key] = value
             }
@@ -75,7 +93,15 @@ package enum DropIns {
     /// Version 3 has split the CRI plugin. Keys that are new in its `images` part stay there.
     private static func inVersion2(_ key: [String]) -> [String] {
         let rest = Array(key.dropFirst(2))
-        if key.starts(with: ["plugins", "io.containerd.cri.v1.runtime"]) { return cri + rest }
+        // A plugin's table would replace all of the older one, and with it the socket's path.
+        if key.count == 3, key[0] == "plugins", let (table, prefix) = servers[key[1]] {
+            // The socket and the TCP port share their limits.
+            return [table, key[2].hasPrefix("max_") ? key[2] : prefix + key[2]]
+        }
+        if key.starts(with: ["plugins", "io.containerd.cri.v1.runtime"]) {
+            // In version 2, that name belongs to a setting of the `images` part.
+            return rest == ["stats_collect_period"] ? key : cri + rest
+        }
         guard key.starts(with: ["plugins", "io.containerd.cri.v1.images"]) else { return key }
         switch rest.first {
         case "snapshotter", "disable_snapshot_annotations", "discard_unpacked_layers":
