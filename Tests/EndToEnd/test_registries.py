@@ -1,21 +1,26 @@
 """A node's registries, its containerd's configuration, and what keeps it able to start pods.
 
-These use the containerd that is first in PATH. `tools/test --long` repeats them with 1.7 and 2.
+These use the containerd that is first in PATH. `tools/test --long` repeats them with later ones.
 """
 
 import base64
+import http.server
 import json
 import os
 import pathlib
 import shutil
 import signal
+import socket
 import ssl
 import tarfile
+import threading
+import tomllib
 import unittest
+import urllib.parse
 
 from certificates import Maker
 from cluster import MARTLET, Cluster, run, wait_for
-from images import PASSWORD, USER, Image, Registry, digest, require_containerd
+from images import OCI, PASSWORD, USER, Image, Registry, digest, require_containerd
 from pods import IDLE, PodTools, container, pod, resource
 
 AUTH = base64.b64encode(f"{USER}:{PASSWORD}".encode()).decode()
@@ -27,6 +32,43 @@ long = unittest.skipUnless(os.environ.get("MARTLET_TEST_LONG"), "runs with tools
 def program(path, script):
     path.write_text(f"#!/bin/sh\n{script}\n")
     path.chmod(0o755)
+
+
+class TokenRegistry(http.server.BaseHTTPRequestHandler):
+    """Serves one image to whoever has traded the refresh token `plum` for an access token."""
+
+    def answer(self, code, body=b"", **headers):
+        self.send_response(code)
+        for name, value in {"Content-Length": len(body), **headers}.items():
+            self.send_header(name.replace("_", "-"), value)
+        self.end_headers()
+        if self.command != "HEAD":
+            self.wfile.write(body)
+
+    def do_POST(self):
+        form = urllib.parse.parse_qs(self.rfile.read(int(self.headers["Content-Length"])).decode())
+        if form.get("refresh_token") == ["plum"]:
+            self.answer(200, b'{"access_token": "pear"}')
+        else:
+            self.answer(401)
+
+    def do_GET(self):
+        image = self.server.image
+        if self.headers["Authorization"] != "Bearer pear":
+            realm = f"http://{self.headers['Host']}/token"
+            self.answer(401, WWW_Authenticate=f'Bearer realm="{realm}",service="test"')
+        elif "/manifests/" in self.path:
+            self.answer(200, image.manifest, Docker_Content_Digest=digest(image.manifest),
+                        Content_Type=OCI + "manifest.v1+json")
+        else:
+            self.answer(200, next(blob for blob in (image.config, *image.layers)
+                                  if digest(blob) in self.path))
+
+    def do_HEAD(self):
+        self.do_GET()
+
+    def log_message(self, *_):
+        pass
 
 
 class NodeTest(PodTools, unittest.TestCase):
@@ -44,8 +86,8 @@ class NodeTest(PodTools, unittest.TestCase):
         return pathlib.Path(self.cluster.directory, "node-1")
 
     def ctr(self, *arguments):
-        socket = os.readlink(self.node / "containerd.sock")
-        return run(["ctr", "-a", socket, "-n", "k8s.io", *arguments]).out
+        address = os.readlink(self.node / "containerd.sock")
+        return run(["ctr", "-a", address, "-n", "k8s.io", *arguments]).out
 
 
 class Registries(NodeTest):
@@ -105,6 +147,23 @@ class Registries(NodeTest):
             self.assertEqual(self.output(name), name + "\n")
         self.event("unreadable", "FailedToRetrieveImagePullSecret: .*not USER:PASSWORD in base64")
         self.cluster.kubectl("delete", "pod", "unreadable")
+
+    def test_an_identity_token_is_used_and_a_registry_token_refused(self):
+        server = self.enterContext(http.server.ThreadingHTTPServer(("127.0.0.1", 0), TokenRegistry))
+        server.image = Image(Cmd=["echo", "traded"])
+        threading.Thread(target=server.serve_forever).start()
+        self.addCleanup(server.shutdown)
+        host = f"127.0.0.1:{server.server_port}"
+        # `docker login` stores the user's name beside the token.
+        entries = {host: {"auth": base64.b64encode(b"0000:").decode(), "identitytoken": "plum"},
+                   "other.test": {"registrytoken": "pear"}}
+        config = json.dumps({"credsStore": "pass", "auths": entries})
+        self.create(resource("Secret", "tokens", type="kubernetes.io/dockerconfigjson",
+                             stringData={".dockerconfigjson": config}),
+                    pod("traded", container(image=host + "/traded:1"),
+                        imagePullSecrets=[{"name": "tokens"}]))
+        self.assertEqual(self.output("traded"), "traded\n")
+        self.event("traded", "PullSecret: .*credsStore is not .*other.test has a registrytoken")
 
     def test_mirrors_with_a_login_and_a_rewrite(self):
         endpoints = {"endpoint": [self.registry.url + "/v2/empty", self.registry.url]}
@@ -184,7 +243,22 @@ class Runtime(NodeTest):
         (cls.drop_ins / "10-own.toml").write_text(
             f'[{CRI}.containerd.runtimes.own]\nruntime_type = "io.containerd.runc.v2"\n'
             f'options = {{BinaryName = "{cls.folder}/own", Root = "/run/martlet/own"}}\n')
+        with socket.create_server(("127.0.0.1", 0)) as probe:
+            cls.metrics = f"127.0.0.1:{probe.getsockname()[1]}"
+        (cls.drop_ins / "15-native.toml").write_text(cls.in_the_newest_version())
         cls.cluster.up(seconds=300, env={"PATH": f"{cls.folder}:{os.environ['PATH']}"})
+
+    @classmethod
+    def in_the_newest_version(cls):
+        """Some settings under the names that this containerd's own documentation has."""
+        version = tomllib.loads(run(["containerd", "config", "default"]).out)["version"]
+        grpc, metrics = (f'plugins."io.containerd.server.v1.{name}"' if version >= 4 else name
+                         for name in ("grpc", "metrics"))
+        runtime = 'plugins."io.containerd.cri.v1.runtime"' if version >= 3 else CRI
+        return (f"version = {version}\n[{grpc}]\nmax_recv_message_size = 20000000\n"
+                f'[{metrics}]\naddress = "{cls.metrics}"\n'
+                f'[{runtime}.containerd.runtimes.native]\nruntime_type = "io.containerd.runc.v2"\n'
+                'options.Root = "/run/martlet/native"\n')
 
     def run_with(self, handler, name):
         self.create(resource("RuntimeClass", name, apiVersion="node.k8s.io/v1", handler=handler))
@@ -208,6 +282,11 @@ class Runtime(NodeTest):
         self.run_with("nvidia", "nvidia")
         self.assertTrue((self.folder / "nvidia-container-runtime.used").exists())
 
+    def test_a_drop_in_may_have_the_newest_version(self):
+        self.run_with("native", "native")
+        wait_for("its metrics", lambda: "containerd_" in run(
+            ["curl", "-sm5", "--noproxy", "*", f"http://{self.metrics}/v1/metrics"]).out)
+
     def test_bad_drop_ins_leave_the_former_configuration(self):
         self.create(pod("bystander", container(IDLE)))
         self.ready("bystander")
@@ -223,11 +302,11 @@ class Runtime(NodeTest):
         names = [line.split() for line in self.ctr("images", "list").splitlines()]
         [pause] = [row[2] for row in names if row[0] == "martlet.local/pause:1"]
         self.ctr("images", "remove", *(row[0] for row in names if row[2] == pause))
-        socket = (self.node / "containerd.sock").readlink()
-        network = socket.parent / "cni/10-martlet.conflist"
+        address = (self.node / "containerd.sock").readlink()
+        network = address.parent / "cni/10-martlet.conflist"
         run(["ip", "link", "delete", json.loads(network.read_text())["name"]])
         network.unlink()
-        socket.unlink()
+        address.unlink()
         for what in "CNI configuration", "bridge", "socket", "sandbox image":
             self.event("node-1", "RuntimeRepaired: .*" + what)
         self.create(pod("after", container("echo ran")))
@@ -256,11 +335,30 @@ class SandboxImage(NodeTest):
         conditions = self.cluster.get_json("node", "node-1")["status"]["conditions"]
         return "{status} {message}".format(**conditions[-1])
 
-    def test_a_program_that_cannot_run_fails_the_trial(self):
+    def test_a_replacement_is_undone_and_an_own_program_that_cannot_run_fails_the_trial(self):
+        self.cluster.up(seconds=300)
+        brief = Image(Entrypoint=["sleep", "2"]).save(self.folder / "brief.tar", self.PAUSE)
+        refused = run([MARTLET, "image", "import", brief, "--data-dir", self.cluster.directory],
+                      check=False)
+        self.assertIn("is the sandbox image", refused.err)
+        self.ctr("images", "import", brief)
+        self.event("node-1", "RuntimeRepaired: the sandbox image was replaced")
+        self.create(pod("lasting", container("sleep 4; echo ran")))
+        self.assertEqual(self.output("lasting"), "ran\n")
+
         # The kernel refuses it, as it does a program for another architecture.
         foreign = Image({"pause": b"\x7fELF" + bytes(60)}, Entrypoint=["/pause"])
-        self.cluster.up(seconds=300)
-        self.ctr("images", "import", foreign.save(self.folder / "pause.tar", self.PAUSE))
+
+        def pass_off_as_own():
+            agent = self.cluster.pid("node-1")
+            os.kill(agent, signal.SIGSTOP)
+            try:
+                self.ctr("images", "import", foreign.save(self.folder / "pause.tar", self.PAUSE))
+                (self.node / "containerd/sandbox-image").write_text(digest(foreign.config))
+            finally:
+                os.kill(agent, signal.SIGCONT)
+
+        pass_off_as_own()
         failed = f"^False .*no sandbox starts: the program of {self.PAUSE} ends at once"
         self.create(pod("patient", container("echo ran"), restartPolicy="OnFailure"))
         wait_for("a trial fails", lambda: not self.assertRegex(self.readiness(), failed))
@@ -275,7 +373,7 @@ class SandboxImage(NodeTest):
         self.assertEqual(self.output("after"), "ran\n", log.read_text())
 
         # At a start, the trial comes before any pod.
-        self.ctr("images", "import", str(self.folder / "pause.tar"))
+        pass_off_as_own()
         self.cluster.stop()
         self.cluster.start()
         wait_for("the first trial fails", lambda: not self.assertRegex(self.readiness(), failed))

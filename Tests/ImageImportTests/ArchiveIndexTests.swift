@@ -64,5 +64,7 @@ import Testing
         #expect(problem { try read(["amd64"], name: nil) }.contains("--tag"))
         #expect(problem { try read(["amd64"], name: "App:1") }.contains("not a valid"))
         #expect(problem { try read(["index"]) }.contains("too deeply nested"))
+        let sandbox: String = problem { try read(["amd64"], extraName: BuiltInImages.sandbox) }
+        #expect(sandbox.contains("is the sandbox image"))
     }
 }

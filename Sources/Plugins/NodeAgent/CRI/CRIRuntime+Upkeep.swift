@@ -94,14 +94,18 @@ extension CRIRuntime {
             }
             let missing: [String] = try await host.blocking { daemon.missingPrograms() }
             guard missing.isEmpty else { return "cannot find \(missing.joined(separator: ", "))" }
-            let hasImage: Bool = try await client.image(BuiltInImages.sandbox) != nil
+            let id: String? = try await client.image(BuiltInImages.sandbox)?.id
+            let hasImage: Bool = try await host.blocking {
+                try BuiltInImages.isOwnSandbox(id, in: daemon.files)
+            }
             if !Files.exists(daemon.files.socket) {
                 // It has answered on the old connection, but `ctr` cannot reach it.
                 await daemon.terminate()
                 note("containerd's socket")
             } else if !hasImage {
                 try await importBuiltInImages()
-                note("the sandbox image")
+                let fate: String = id == nil ? "gone" : "replaced"
+                warn("RuntimeRepaired", "the sandbox image was \(fate), and is restored")
             }
             return nil
         } catch is CRIError {
@@ -113,21 +117,21 @@ extension CRIRuntime {
         }
     }
 
-    static func buildImages(_ files: ContainerdFiles) -> Task<Void, any Error> {
+    static func buildImages(_ files: ContainerdFiles) -> Task<String, any Error> {
         Task { try await onThread { try BuiltInImages.build(in: files.imageBuild) } }
     }
 
     /// - Parameter building: from `buildImages`, if that has been called already.
-    func importBuiltInImages(_ building: Task<Void, any Error>? = nil) async throws {
+    func importBuiltInImages(_ building: Task<String, any Error>? = nil) async throws {
         guard let daemon, let images else { return }
         let folder: String = daemon.files.imageBuild
         var failure: (any Error)?
         do {
-            try await (building ?? Self.buildImages(daemon.files)).value
+            let id: String = try await (building ?? Self.buildImages(daemon.files)).value
             try await images.importFolder(folder)
-            for name in [BuiltInImages.sandbox, BuiltInImages.busybox] {
-                try await images.wait(for: name, isPresent: true)
-            }
+            try await images.wait(for: BuiltInImages.sandbox, isPresent: true, id: id)
+            try await images.wait(for: BuiltInImages.busybox, isPresent: true)
+            try await onThread { try BuiltInImages.recordSandbox(id, in: daemon.files) }
         } catch { failure = error }
         try await onThread { Files.remove(folder) }
         if let failure { throw failure }

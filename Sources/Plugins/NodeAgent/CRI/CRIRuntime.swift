@@ -89,7 +89,7 @@ public final class CRIRuntime: ContainerRuntime {
         let state = Watched(State())
         let address: UInt32
         var registries: RegistryFiles?
-        var building: Task<Void, any Error>?
+        var building: Task<String, any Error>?
         var watching: Task<Void, Never>?
         var hasStarted: Bool = false
         defer { if !hasStarted { watching?.cancel() } }
@@ -187,7 +187,7 @@ public final class CRIRuntime: ContainerRuntime {
         }
     }
 
-    private func prepare(_ building: Task<Void, any Error>?) async throws {
+    private func prepare(_ building: Task<String, any Error>?) async throws {
         try await adopt()
         if let networkFile {
             if network.hasMoved { await stopPods(graceMilliseconds: 1_000) }

@@ -25,6 +25,21 @@ package enum BuiltInImages {
         }
     }
 
+    /// Whether the image with this id is the sandbox image that the node has built. A pod ends with
+    /// that image's program, and no trial can tell how long another image's will last. Blocking.
+    package static func isOwnSandbox(_ id: String?, in files: ContainerdFiles) throws -> Bool {
+        try id != nil && Files.readTextIfPresent(idFile(in: files)) == id
+    }
+
+    /// Call it once containerd has the sandbox image with this id. Blocking.
+    package static func recordSandbox(_ id: String, in files: ContainerdFiles) throws {
+        try Files.replace(idFile(in: files), with: Bytes(id.utf8))
+    }
+
+    private static func idFile(in files: ContainerdFiles) -> String {
+        files.root + "/sandbox-image"
+    }
+
     /// Whether both images are among `present`, and are for this host's architecture. A data
     /// directory may come from a host with another one. Blocking.
     package static func areUsable(among present: [RuntimeImage], in files: ContainerdFiles) -> Bool
@@ -37,12 +52,14 @@ package enum BuiltInImages {
                 let bytes: Bytes = try? Files.read(
                     content + "/blobs/" + id.replacing(":", with: "/"))
             else { return false }
+            if name == sandbox, (try? isOwnSandbox(id, in: files)) != true { return false }
             return (try? JSON.parse(bytes))?["architecture"]?.stringValue == architecture
         }
     }
 
-    /// Writes both images into `folder`, as an unpacked `docker save` archive. Blocking.
-    package static func build(in folder: String) throws {
+    /// Writes both images into `folder`, as an unpacked `docker save` archive. Returns the id of
+    /// the sandbox image. Blocking.
+    package static func build(in folder: String) throws -> String {
         Files.remove(folder)
         try layOut(root: folder + "/root")
         try pack(folder + "/root", to: folder + "/layer.tar")
@@ -68,6 +85,7 @@ package enum BuiltInImages {
             ])
         }
         try Files.write(JSON.array(manifest).bytes(), to: folder + "/manifest.json")
+        return "sha256:" + Bytes(SHA256.hash(data: try Files.read(folder + "/pause"))).hex
     }
 
     /// The program, and the names of its applets one to a line.

@@ -58,6 +58,10 @@ package struct ArchiveIndex {
         guard !groups.isEmpty else {
             throw CommandError("the archive names no image; give one with --tag or --name")
         }
+        if groups.keys.contains(where: { $0.description == BuiltInImages.sandbox }) {
+            throw CommandError(
+                "\(BuiltInImages.sandbox) is the sandbox image, which each node builds for itself")
+        }
         var images: [String: ImportedImage] = [:]
         for (name, group) in groups.sorted(by: { $0.key.description < $1.key.description }) {
             let found: ImportedImage = try image(name, among: group)
