@@ -1,5 +1,6 @@
 """A plain user follows docs/guides/from-kind.md with a file and manifests for kind."""
 
+import contextlib
 import json
 import os
 import shlex
@@ -9,6 +10,7 @@ import unittest
 from cluster import run, wait_for
 from images import Image, Registry, require_containerd
 from plain_user import UID, PlainUser
+from pods import container, mount, pod
 from transcripts import page
 
 HEAD = "kind: Cluster\napiVersion: kind.x-k8s.io/v1alpha4\n"
@@ -190,6 +192,32 @@ class FromKind(unittest.TestCase):
         self.line("martlet delete shop")
         self.assertEqual(sorted(str(path.relative_to(site)) for path in site.rglob("*")),
                          ["mine", "new", "part", "part/inner"])
+
+    def test_no_pod_gets_the_mount_point_of_a_missing_disk(self):
+        disk, site = self.user.home / "disk", self.user.home / "site"
+        for folder in disk, site:
+            folder.mkdir()
+            os.chown(folder, UID, UID)
+        (disk / "mine").write_text("apples")
+        (self.user.home / "kind.yaml").write_text(
+            HEAD + "nodes: [{extraMounts: [{hostPath: ./site, containerPath: /kind/site}]}]")
+        start = "martlet start shop --kind-config kind.yaml --replicas 1"
+        manifest = json.dumps(pod(
+            "app", container("touch /site/new", volumeMounts=[mount("site", "/site")]),
+            volumes=[{"name": "site", "hostPath": {"path": "/kind/site"}}]))
+        with contextlib.ExitStack() as mounted:
+            run(["mount", "--bind", str(disk), str(site)])
+            mounted.callback(run, ["umount", "--lazy", str(site)])
+            self.line(start)
+            self.line("martlet stop shop")
+        self.line(start)
+        wait_for("the pod is made", lambda: self.line("kubectl apply -f -", input=manifest))
+        wait_for("the pod's event", lambda: f"is not mounted at {site}" in self.line(
+            "kubectl get events --field-selector involvedObject.name=app").out)
+        self.line("martlet stop shop")
+        self.user.mount("--bind", disk, site)
+        self.line("martlet start shop")
+        wait_for("the pod has written", (disk / "new").exists, 120)
 
     def test_logs_and_completion(self):
         def offered(line):

@@ -1,14 +1,16 @@
 """A node whose server is away."""
 
 import contextlib
+import fcntl
 import http.client
 import json
 import os
 import signal
 import ssl
+import struct
 import unittest
 
-from cluster import wait_for
+from cluster import run, wait_for
 from hosts import Lan
 from images import require_containerd
 from pods import container, mount, pod, resource
@@ -26,6 +28,78 @@ echo start >>/out/$HOSTNAME; until rm /out/crash-$HOSTNAME 2>/dev/null; do sleep
 VISIT = """while :; do
 echo $(for name in web private; do timeout 2 wget -qO- http://$name/; done) >>/out/seen; sleep 1
 done"""
+# Adds a line for each run, and ends when it is told to.
+WORK = "echo >>/out/$HOSTNAME; until test -e /out/end; do sleep 0.1; done"
+# ext4's request to stop at once, and its flag for writing nothing more to the journal.
+SHUT_DOWN, NO_FLUSH = 0x8004587D, 2
+
+
+class PowerCut(unittest.TestCase):
+    def test_finished_processes_stay_finished(self):
+        self.check("process")
+
+    def test_finished_containers_stay_finished(self):
+        require_containerd()
+        self.check("containerd")
+
+    def mount(self, image, folder):
+        # Only a sync commits the journal within this test.
+        if run(["mount", "-o", "loop,commit=600", image, folder], check=False).code:
+            self.skipTest("needs loop devices")
+
+    def check(self, runtime):
+        lan = Lan()
+        self.addCleanup(lan.close)
+        server = lan.add("server")
+        server.start("server", "--cluster-init", "--runtime", "process")
+        out, home, disk, left = (lan.folder / name for name in ("out", "node", "disk", "left"))
+        out.mkdir()
+        home.mkdir()
+        run(["mkfs.ext4", "-q", str(disk), "2G"])
+        self.mount(disk, home)
+        node = lan.add("node")
+        # The node's own namespace keeps the file system until it has been stopped.
+        self.addCleanup(run, ["umount", "--lazy", str(home)])
+        node.join("agent", server.ready(), "--runtime", runtime).ready()
+        run(["sync", "--file-system", str(home)])
+        wait_for("the account", lambda: server.get("serviceaccounts")["items"])
+        size = {"storage": "1Mi"}
+        common = {"accessModes": ["ReadWriteMany"], "storageClassName": ""}
+        server.create("PersistentVolume", "out", {
+            **common, "capacity": size, "hostPath": {"path": str(out)}})
+        server.create("PersistentVolumeClaim", "out", {
+            **common, "volumeName": "out", "resources": {"requests": size}})
+        mounts = [mount("out", "/out")]
+        names = {"again": "OnFailure", "once": "Never"}
+        for name, policy in names.items():
+            server.create("Pod", name, {
+                "nodeName": "node", "restartPolicy": policy,
+                "volumes": [{"name": "out", "persistentVolumeClaim": {"claimName": "out"}}],
+                "initContainers": [container("echo >>/out/$HOSTNAME", "init", volumeMounts=mounts)],
+                "containers": [container(WORK, volumeMounts=mounts)]})
+
+        def phases():
+            return {one["status"]["phase"] for one in server.get("pods")["items"]}
+
+        wait_for("the pods run", lambda: phases() == {"Running"}, seconds=90)
+        links = list(node.data.glob("node/pods/*/volumes/out"))
+        self.assertEqual(len(links), 2)
+        server.connect(False)
+        (out / "end").touch()
+        wait_for("they have given up their PVC", lambda: not any(map(os.path.lexists, links)))
+
+        descriptor = os.open(home, os.O_RDONLY)
+        fcntl.ioctl(descriptor, SHUT_DOWN, struct.pack("I", NO_FLUSH))
+        os.close(descriptor)
+        run(["cp", "--sparse=always", str(disk), str(left)])
+        run(["umount", "--lazy", str(home)])
+        self.mount(left, home)
+        node.reboot()
+        server.connect(True)
+        node.start()
+        wait_for("the results", lambda: phases() <= {"Succeeded", "Failed"}, seconds=90)
+        self.assertEqual([(out / name).read_text() for name in names], ["\n\n"] * 2)
+        self.assertEqual(phases(), {"Succeeded"})
 
 
 class NodeAlone(unittest.TestCase):

@@ -24,6 +24,7 @@ struct CoreFixture {
     /// What the runtime has, by uid.
     var found: [String: (PodSandbox, [RuntimeContainer])] = [:]
     var shown: [String: Object] = [:]
+    var results: [String: [RuntimeContainer]] = [:]
     var node = Object(kind: .node, json: ["metadata": ["name": "node-1"]], revision: 1)
     /// The claims that a pod with `resourceClaims` has.
     var claims: [PreparedClaim] = []
@@ -43,7 +44,7 @@ struct CoreFixture {
         (settings.node.offlineStart, settings.usesImages) = (offlineStart, usesImages)
         let view = NodeView(allocatable: ["cpu": 1_000, "pods": 110])
         core = NodeCore(settings, node: view, saved: saved, now: now)
-        records = saved.holdings
+        (records, results) = (saved.holdings, saved.results)
         feed(.listing)
         if lists { feed(.listed(uids: [])) }
     }
@@ -52,6 +53,7 @@ struct CoreFixture {
     func successor(boot: String = "boot", offlineStart: OfflineStart = .safe) -> CoreFixture {
         var saved = NodeCore.SavedState()
         (saved.pods, saved.holdings) = (shown.values.sorted { $0.uid < $1.uid }, records)
+        saved.results = results
         var next = CoreFixture(saved, boot: boot, offlineStart: offlineStart, lists: false)
         if boot == "boot" { (next.mounted, next.found) = (mounted, found) }
         next.claims = claims
@@ -138,6 +140,7 @@ struct CoreFixture {
         case .event(let event, _): events.append(event.reason)
         case .show(let pod): shown[pod.uid] = pod
         case .forget(let pod): shown[pod.uid] = nil
+        case .saveResults(let ended, let uid): results[uid, default: []] += ended
         case .shutdownDone: log.append("shut down")
         case .chore(.removeImage(let id)): log.append("remove \(id)")
         case .chore(let chore): log.append(String("\(chore)".prefix { $0 != "(" }))
@@ -164,15 +167,16 @@ struct CoreFixture {
             return [.sandboxStarted(.success(sandbox))]
         case .start(let step, let start):
             let (container, attempt) = (start.container, start.attempt)
+            let id: String = "\(uid)\(container.isInit ? container.name : "")\(attempt)"
             steps.append(step)
             guard step == .run else {
                 let progress: ContainerStart.Progress =
-                    step == .create ? .created(id: "\(uid)\(attempt)") : .done
+                    step == .create ? .created(id: id) : .done
                 return [.startAdvanced(container: container.name, .success(progress))]
             }
             log.append("start \(uid)")
             let started = RuntimeContainer(
-                id: "\(uid)\(attempt)", sandbox: uid, name: container.name, attempt: attempt,
+                id: id, sandbox: uid, name: container.name, attempt: attempt,
                 image: "i", state: .running, startedAt: "2026-01-02T03:04:05Z")
             found[uid]?.1.append(started)
             return [.startAdvanced(container: container.name, .success(.running(started)))]

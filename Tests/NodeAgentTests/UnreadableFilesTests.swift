@@ -52,6 +52,20 @@ final class UnreadableFilesTests {
         #expect(throws: FileError.self) { try pod.begun() }
     }
 
+    @Test func `A result is read as it was saved, unless it is torn`() throws {
+        let pod = PodDirectory(path: root + "/pods/u")
+        var result = RuntimeContainer(
+            id: "a3", sandbox: "u", name: "a", attempt: 3, image: "i",
+            state: .exited(code: 7, finishedAt: "2026-01-02T03:04:06Z"),
+            startedAt: "2026-01-02T03:04:05Z")
+        (result.reason, result.terminationMessage, result.imageID) = ("Error", "x\n", "sha256:1")
+        try pod.save(results: [result])
+        try Files.write(Bytes("{\"exitCode\": 0".utf8), to: pod.path + "/results/b")
+        #expect(try pod.results() == [result])
+        try spoil("pods/u/results")
+        #expect(throws: FileError.self) { try pod.results() }
+    }
+
     @Test func `A ledger leaves out no record`() throws {
         #expect(try Ledger<Note>(directory: root + "/none").all.isEmpty)
         try Files.write(Bytes(#"{"format": 1, "entries": {"k": 1}}"#.utf8), to: root + "/a")

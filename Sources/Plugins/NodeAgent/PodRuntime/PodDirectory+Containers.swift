@@ -49,43 +49,6 @@ extension PodDirectory {
         return (own + container.mounts).sorted { $0.components.count < $1.components.count }
     }
 
-    /// Records that a container which must not run twice is about to start. The record outlives
-    /// whatever the runtime keeps of it, and is on the disk when this returns.
-    package func markBegun(_ container: String) throws(FileError) {
-        try Files.makeDirectories(path + "/begun")
-        try Files.write([], to: path + "/begun/" + container, syncs: true)
-        // Nothing else has synced the folders that lead to it.
-        let pods: String = Files.folder(of: path)
-        for folder in [path + "/begun", path, pods, Files.folder(of: pods)] {
-            try Files.sync(directory: folder)
-        }
-    }
-
-    /// The containers that `markBegun` has recorded.
-    package func begun() throws(FileError) -> Set<String> {
-        Set(try Files.entriesIfPresent(path + "/begun"))
-    }
-
-    /// Records why the container with this id is about to be stopped, in place of the record of
-    /// an earlier attempt.
-    package func markStopping(_ container: String, id: String, _ cause: StopCause) throws(FileError)
-    {
-        try Files.makeDirectories(path + "/stops")
-        try Files.write(Bytes("\(cause.rawValue) \(id)".utf8), to: path + "/stops/" + container)
-    }
-
-    /// What `markStopping` has recorded, by container id.
-    package func stops() throws(FileError) -> [String: StopCause] {
-        var causes: [String: StopCause] = [:]
-        for name in try Files.entriesIfPresent(path + "/stops") {
-            let text: String = try Files.readTextIfPresent(path + "/stops/" + name) ?? ""
-            let words: [String] = text.split(separator: " ").map(String.init)
-            // A write that was cut off has not been followed by a stop.
-            if words.count == 2 { causes[words[1]] = StopCause(rawValue: words[0]) }
-        }
-        return causes
-    }
-
     /// Records that the whole node stops, so that the container's exit code is not its result.
     package func markStopped(_ container: RuntimeContainer) throws(FileError) {
         try Files.write([], to: folder(container.name, container.attempt) + "/stopped")

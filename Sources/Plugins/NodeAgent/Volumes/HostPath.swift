@@ -16,7 +16,7 @@ struct HostPath {
 
     /// Throws if the path leads into one of the hidden directories, or contains one, unless an
     /// alias has led it into a folder of the node. Also throws if an alias's folder of the user's
-    /// is gone.
+    /// is gone, or its disk is not mounted.
     init(_ path: String, hiding hidden: [String], aliases: [HostPathAlias]) throws(RuntimeError) {
         guard path.startsAtRoot, !path.pathParts.contains("..") else {
             throw RuntimeError("FailedMount", "hostPath \(path) must be absolute, without '..'")
@@ -24,6 +24,7 @@ struct HostPath {
         var real = "/"
         let alias: HostPathAlias? = aliases.first { $0.translate(path) != nil }
         if let alias, !alias.isOwn {
+            try alias.requireDisk()
             guard let folder: String = Files.resolved(alias.folder) else {
                 throw RuntimeError(
                     "FailedMount",

@@ -1,4 +1,4 @@
-import AgentCore
+package import AgentCore
 import Basics
 import Documents
 package import Host
@@ -15,6 +15,7 @@ package struct HostPathAlias: Sendable {
     /// Whether `folder` is the node's, which a pod may see although it is in the data directory.
     private(set) var isOwn: Bool = true
     private(set) var isReadOnly: Bool = false
+    private var disks: MountedDisks?
 
     package init(_ path: String, for folder: String, coversContents: Bool = true) {
         self.path = path
@@ -26,6 +27,20 @@ package struct HostPathAlias: Sendable {
     package init(_ path: String, forMounted folder: String, isReadOnly: Bool) {
         self.init(path, for: folder)
         (self.isOwn, self.isReadOnly) = (false, isReadOnly)
+    }
+
+    /// The same alias, which leads nowhere while the disk of its folder is not mounted.
+    package func guarded(by disks: MountedDisks) -> HostPathAlias {
+        var result: HostPathAlias = self
+        result.disks = disks
+        return result
+    }
+
+    /// See `MountedDisks.require`. Blocking.
+    package func requireDisk() throws(RuntimeError) {
+        do { try disks?.require(for: folder, among: MountTable()) } catch {
+            throw error as? RuntimeError ?? RuntimeError("FailedMount", "\(error)")
+        }
     }
 
     /// Whether a volume of this path contains `path`, and has something else than `folder` there.

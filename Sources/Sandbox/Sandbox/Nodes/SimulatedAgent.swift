@@ -38,7 +38,7 @@ final class SimulatedAgent {
         var saved = NodeCore.SavedState()
         saved.pods = node.disk.pods.values.sorted { $0.uid < $1.uid }
         (saved.begun, saved.holdings) = (node.disk.begun, node.disk.holdings)
-        saved.stops = node.disk.stops
+        (saved.stops, saved.results) = (node.disk.stops, node.disk.results)
         core = NodeCore(settings, node: view, saved: saved, now: timeline.now)
         node.runtime.onEvent = { [unowned self] event in later(1) { self.handle(event) } }
         later(timeline.jitter(20)) { await self.heartbeat(isFirst: true) }
@@ -159,6 +159,7 @@ final class SimulatedAgent {
                 self.node.runtime.removeSandbox(uid)
                 self.node.disk.begun[uid] = nil
                 self.node.disk.stops[uid] = nil
+                self.node.disk.results[uid] = nil
                 self.report(uid, .sandboxRemoved)
                 self.publishAddresses()
             }
@@ -167,6 +168,7 @@ final class SimulatedAgent {
             if isSaved, node.disk.reads[pod.uid] == nil { node.disk.reads[pod.uid] = [:] }
             if isSaved, isNew { node.unstarted[pod.uid] = timeline.now }
         case .show(let pod): if node.disk.reads[pod.uid] != nil { node.disk.pods[pod.uid] = pod }
+        case .saveResults(let ended, let uid): node.disk.results[uid, default: []] += ended
         case .dropSaved(let uid):
             node.disk.pods[uid] = nil
             node.disk.reads[uid] = nil

@@ -17,6 +17,8 @@ package final class SimulatedNode {
         var begun: [String: Set<String>] = [:]
         /// Why containers were stopped for a restart, by their pod's uid and their ids.
         var stops: [String: [String: StopCause]] = [:]
+        /// The containers that have ended for good, by their pod's uid.
+        var results: [String: [RuntimeContainer]] = [:]
         package var holdings: HoldingRecords = HoldingRecords()
     }
 

@@ -84,11 +84,14 @@ public struct PodDescription: Sendable, Hashable {
     /// Whether no exit of the container, or of another one, makes it start again.
     package func runsOnce(_ container: ContainerDescription) -> Bool {
         if container.isEphemeral { return true }
-        func rules(_ one: ContainerDescription) -> [CoreV1.ContainerRestartRule] {
-            CoreV1.Container(one.json).restartPolicyRules
-        }
-        return restartPolicy(of: container) == .never && rules(container).isEmpty
-            && !all.flatMap(rules).contains { $0.action == "RestartAllContainers" }
+        return restartPolicy(of: container) == .never
+            && CoreV1.Container(container.json).restartPolicyRules.isEmpty && !mayRestartAll
+    }
+
+    /// Whether the exit of one container can make the others start again.
+    var mayRestartAll: Bool {
+        all.flatMap { CoreV1.Container($0.json).restartPolicyRules }
+            .contains { $0.action == "RestartAllContainers" }
     }
 
     public var all: [ContainerDescription] { initContainers + containers + ephemeralContainers }

@@ -28,6 +28,26 @@ extension PodLifecycle {
         }
     }
 
+    /// The containers that have ended for good, as a runtime would list them. A container that the
+    /// agent stops with its pod is not among them, because its exit code is not its result.
+    func results() -> [RuntimeContainer] {
+        guard !wasOver, failure == nil, !pod.isBeingDeleted else { return [] }
+        return records.compactMap { record in
+            guard let end: Termination = record.termination, !end.containerID.isEmpty,
+                !restarts(record, after: end),
+                (record.description.isMain && !pod.mayRestartAll) || isOver
+            else { return nil }
+            var result = RuntimeContainer(
+                id: end.containerID, sandbox: pod.uid, name: record.name,
+                attempt: record.restartCount, image: record.image,
+                state: .exited(code: end.code, finishedAt: end.finishedAt), startedAt: end.startedAt
+            )
+            (result.reason, result.terminationMessage) = (end.reason, end.message)
+            result.imageID = record.imageID
+            return result
+        }
+    }
+
     /// A new sandbox runs the init containers again. A pod that may repeat nothing fails instead.
     mutating func prepareForNewSandbox() {
         guard !isEnding else { return }

@@ -41,6 +41,8 @@ package enum AgentEffect: Sendable {
     case admitted(Object, isNew: Bool, isSaved: Bool)
     /// The pod with its present status, which the store may not have yet.
     case show(Object)
+    /// Syncs the records of these containers of a pod, for `SavedState.results`.
+    case saveResults([RuntimeContainer], uid: String)
     /// A static pod's status has changed.
     case mirror(Object)
     /// The pod must not start again from the node's disk.

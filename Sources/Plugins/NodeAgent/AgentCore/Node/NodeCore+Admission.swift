@@ -59,8 +59,9 @@ extension NodeCore {
             }
         }
         var lifecycle = PodLifecycle(
-            PodDescription(pod), sandbox: sandbox, containers: containers, status: pod.status,
-            begun: begun[uid] ?? [], stops: stops[uid] ?? [:], now: now, wall: wall)
+            PodDescription(pod), sandbox: sandbox, containers: withResults(containers, of: uid),
+            status: pod.status, begun: begun[uid] ?? [], stops: stops[uid] ?? [:], now: now,
+            wall: wall)
         (lifecycle.runtimeName, lifecycle.features) = (settings.runtimeName, node.features)
         if sandbox == nil, rejection == nil, let isolation: RuntimeIsolation = settings.isolation {
             rejection = PodAdmission.rejection(

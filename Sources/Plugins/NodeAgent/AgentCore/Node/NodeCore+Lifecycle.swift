@@ -26,6 +26,7 @@ extension NodeCore {
             effects.append(.setTimer(.pod(uid: uid), wake))
         }
         pods[uid] = entry
+        saveResults(of: entry.lifecycle, uid: uid)
         if entry.lifecycle.endingSince != nil, !wasEnding {
             mayHaveRoom = true
             interrupt(uid)

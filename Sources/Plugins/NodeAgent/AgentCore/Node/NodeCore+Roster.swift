@@ -146,7 +146,7 @@ extension NodeCore {
 
     /// Nothing is left of the pod on this node.
     mutating func sandboxRemoved(_ uid: String) {
-        (begun[uid], stops[uid]) = (nil, nil)
+        (begun[uid], stops[uid], results[uid]) = (nil, nil, nil)
         guard let discard: Discard = discards.removeValue(forKey: uid) else {
             forget(uid)
             if let pod: Object = roster.takeRevived(uid) { take(pod) }

@@ -40,6 +40,8 @@ package struct NodeCore: Sendable {
         package var begun: [String: Set<String>] = [:]
         /// The containers whose stop for a restart has begun, by their pod's uid and their ids.
         package var stops: [String: [String: StopCause]] = [:]
+        /// The containers that have ended for good, by their pod's uid.
+        package var results: [String: [RuntimeContainer]] = [:]
         package var holdings: HoldingRecords = HoldingRecords()
         /// The resources that device plugins have registered.
         package var deviceResources: Set<String> = []
@@ -106,6 +108,8 @@ package struct NodeCore: Sendable {
     var resumed: Set<String> = []
     var begun: [String: Set<String>]
     var stops: [String: [String: StopCause]]
+    /// Those of `SavedState`, and those that this agent has saved since.
+    var results: [String: [RuntimeContainer]]
     /// The uids in the first list, until the leftovers are known.
     var firstList: Set<String> = []
     /// Whether every manifest of a static pod could be read at the last attempt.
@@ -128,7 +132,7 @@ package struct NodeCore: Sendable {
     package init(_ settings: Settings, node: NodeView, saved: SavedState, now: MonotonicTime) {
         (self.settings, self.node, self.now) = (settings, node, now)
         (savedPods, begun, deviceResources) = (saved.pods, saved.begun, saved.deviceResources)
-        stops = saved.stops
+        (stops, results) = (saved.stops, saved.results)
         pulls = ImagePulls(now: now)
         pressure = Pressure(monitor: PressureMonitor(settings.node))
         holdings = Holdings(

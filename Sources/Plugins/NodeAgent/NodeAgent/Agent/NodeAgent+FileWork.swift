@@ -53,6 +53,19 @@ extension NodeAgent {
         }
     }
 
+    /// After a failure, the results depend on the runtime's records until a server has them.
+    func saveResults(_ containers: [RuntimeContainer], of uid: String) async {
+        let directory: PodDirectory = runtime.host.pod(uid)
+        do {
+            try await runtime.host.fileWork.run("the record of its results", of: uid, .setUp) { _ in
+                try directory.save(results: containers)
+            }
+        } catch {
+            configuration.log.warning(
+                "pod \(uid): cannot record how its containers ended: \(error)")
+        }
+    }
+
     /// Returns when no work that has missed its deadline can write or mount for the pod any more.
     func finishFileWork(of uid: String) async {
         let pod: Object? = knownPods.withLock { $0[uid] }

@@ -76,6 +76,7 @@ extension NodeAgent {
         var saved = NodeCore.SavedState()
         (saved.pods, saved.begun, saved.holdings) = (lastKnown.pods, begun, drivers.records)
         (saved.stops, saved.deviceResources) = (stops, drivers.deviceResources)
+        saved.results = results
         return NodeCore(settings, node: view(of: nodeState.value), saved: saved, now: .now())
     }
 
@@ -225,6 +226,8 @@ extension NodeAgent {
             knownPods.withLock { $0[pod.uid] = pod }
             addresses.noteChange()
             lastKnown.save(pod)
+        case .saveResults(let containers, let uid):
+            group.addTask { await self.saveResults(containers, of: uid) }
         case .mirror(let pod): mirrors.show(pod, at: pod.key)
         case .dropSaved(let uid): lastKnown.forget(uid)
         case .forget(let pod): forget(pod, &state)

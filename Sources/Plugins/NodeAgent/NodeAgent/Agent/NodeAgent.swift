@@ -77,6 +77,7 @@ public final class NodeAgent: Sendable {
     let facts: HostFacts
     let tokens: ServiceAccountTokens
     let nodeLogins: NodeLogins
+    let extraMounts: [HostPathAlias]
     let storage: LocalStorage
     let reclaimer: VolumeReclaimer
     let drivers: NodeDrivers
@@ -96,6 +97,8 @@ public final class NodeAgent: Sendable {
     let begun: [String: Set<String>]
     /// The stops for a restart that earlier agents have begun, by pod uid and container id.
     let stops: [String: [String: StopCause]]
+    /// The containers that earlier agents saw end for good, by their pod's uid.
+    let results: [String: [RuntimeContainer]]
     let isShutDown: Watched<Bool> = Watched(false)
     let privateImages: PrivateImages
     /// The loop's pods by uid, for monitoring and housekeeping.
@@ -119,13 +122,16 @@ public final class NodeAgent: Sendable {
             directory: configuration.directory + Self.lastKnownFolder, log: configuration.log)
         var begun: [String: Set<String>] = [:]
         var stops: [String: [String: StopCause]] = [:]
+        var results: [String: [RuntimeContainer]] = [:]
         for uid in try Files.directories(in: runtime.host.directory + "/pods") {
+            let ended: [RuntimeContainer] = try runtime.host.pod(uid).results()
+            if !ended.isEmpty { results[uid] = ended }
             let causes: [String: StopCause] = try runtime.host.pod(uid).stops()
             if !causes.isEmpty { stops[uid] = causes }
             let names: Set<String> = try runtime.host.pod(uid).begun()
             if !names.isEmpty { begun[uid] = names }
         }
-        (self.begun, self.stops) = (begun, stops)
+        (self.begun, self.stops, self.results) = (begun, stops, results)
         privateImages = PrivateImages(nodeDirectory: runtime.host.directory)
         var facts = HostFacts.read(directory: configuration.directory)
         facts.hostIP = runtime.host.address
@@ -134,6 +140,8 @@ public final class NodeAgent: Sendable {
         self.facts = facts
         nodeLogins = NodeLogins(
             kubeletRoot: configuration.kubeletRoot, settings: configuration.settings)
+        let mounted = MountedDisks(file: configuration.directory + "/mount-points.json")
+        extraMounts = configuration.extraMounts.map { $0.guarded(by: mounted) }
         addresses = PodAddresses(directory: configuration.directory, runtime: runtime)
         mirrors = MirrorPods(access: access, nodeName: configuration.nodeName)
         tokens = ServiceAccountTokens { path, body in
@@ -202,6 +210,7 @@ public final class NodeAgent: Sendable {
         await withTaskCancellationHandler {
             await withDiscardingTaskGroup { group in
                 makeKubeletFolders()
+                group.addTask { await self.checkExtraMounts() }
                 group.addTask { await self.keepPort() }
                 events.recordAboutNode(PodEvent("Starting", "Starting the node agent."))
                 group.addTask { await reporter.run() }

@@ -18,7 +18,19 @@ extension NodeAgent {
             HostPathAlias("/var/log/pods", for: logRoot + "/pods"),
             HostPathAlias("/var/log/containers", for: logRoot + "/containers"),
             HostPathAlias("/var/log", for: logRoot, coversContents: false),
-        ].filter { $0.path != $0.folder } + configuration.extraMounts
+        ].filter { $0.path != $0.folder } + extraMounts
+    }
+
+    /// Learns the disks of the extra mounts before any pod uses them, and warns of a missing one.
+    func checkExtraMounts() async {
+        for mount in extraMounts {
+            do {
+                try await abandonable { try await onThread { try mount.requireDisk() } }
+            } catch {
+                guard let failure = error as? RuntimeError, !Task.isCancelled else { return }
+                events.warnAboutNode(failure.reason, failure.message)
+            }
+        }
     }
 
     /// A volume above an extra mount shows the host's own folder, where a node of kind would show
