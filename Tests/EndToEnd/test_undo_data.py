@@ -4,6 +4,7 @@ import datetime
 import json
 import os
 import pathlib
+import re
 import time
 import unittest
 from concurrent.futures import ThreadPoolExecutor
@@ -186,6 +187,63 @@ class Warnings(Tools, unittest.TestCase):
                               [image, no_backup, password, backup])
         self.kubectl("-n older annotate pvc/data martlet.io/backup-exclude=true")
         self.assertIn("backups do not hold", self.warnings("-n older secret/login")[1])
+
+    def test_an_earlier_password_returns_only_with_its_installation(self):
+        def install(home, key, password):
+            login = manifest("Secret", "login", home, stringData={key: password})
+            return self.deploy(home, login, database(home))
+
+        def state(home):
+            return (self.get(f"-n {home} secret/login")["data"],
+                    self.get(f"-n {home} pvc/data")["spec"]["volumeName"])
+
+        # The second Secret has no telling name, and is deleted after the claim.
+        for home, key, deletions in [("again", "PASSWORD", ["secret/login deploy/db pvc/data"]),
+                                     ("anew", "A", ["deploy/db", "pvc/data", "secret/login"])]:
+            then, first = install(home, key, "first-word"), state(home)
+            for names in deletions:
+                self.kubectl(f"-n {home} delete {names}")
+            install(home, key, "second-word")
+            second = state(home)
+            for way in f"--to {then}", f"--to {then} --prune --exclude pvc/data", "secret/login":
+                refusal = self.martlet(f"undo -n {home} {way} -y", check=False).err
+                self.assertIn("credentials of an earlier installation", refusal)
+                self.assertEqual(state(home), second)
+            [offer] = re.findall(r"`\S*martlet (.*)`", refusal)
+            self.martlet(offer + " -y")
+            self.kubectl(f"-n {home} rollout status deploy/db")
+            self.assertEqual(state(home), first)
+
+    def test_an_earlier_password_does_not_reach_an_operators_new_volume(self):
+        def install(password):
+            self.deploy("owned", database("owned"),
+                        manifest("Secret", "user", "owned", stringData={"password": password}),
+                        manifest("Database", "db", "owned", "example.test/v1", spec={"as": "user"}))
+            owner = {"apiVersion": "example.test/v1", "kind": "Database", "name": "db",
+                     "uid": self.get("-n owned database/db")["metadata"]["uid"]}
+            self.cluster.kubectl("-nowned", "patch", "pvc/data", "-p",
+                                 json.dumps({"metadata": {"ownerReferences": [owner]}}))
+            return self.now()
+
+        self.apply(DEFINITION)
+        wait_for("the kind", lambda: self.kubectl("get databases"))
+        then = install("first-word")
+        self.kubectl("-n owned delete secret/user deploy/db pvc/data database/db")
+        install("second-word")
+        for way in f"--to {then}", "secret/user":
+            self.refused(f"undo -n owned {way} -y", "credentials of an earlier installation")
+
+    def test_an_earlier_password_returns_to_its_own_volume(self):
+        def login(password):
+            return manifest("Secret", "login", "same", stringData={"PASSWORD": password})
+
+        then = self.deploy("same", login("first-word"), database("same"))
+        first = self.get("-n same secret/login")["data"]
+        self.kubectl("-n same delete secret/login deploy/db pvc/data")
+        self.martlet("undo -n same pvc/data -y")
+        self.deploy("same", login("second-word"), database("same"))
+        self.martlet(f"undo -n same --to {then} -y")
+        self.assertEqual(self.get("-n same secret/login")["data"], first)
 
     def test_the_claim_that_is_mounted_again_is_judged_by_its_own_past(self):
         then = self.deploy("past", database("past", "old"),

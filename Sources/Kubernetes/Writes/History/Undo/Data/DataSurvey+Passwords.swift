@@ -13,19 +13,26 @@ extension DataSurvey {
     private static let outcome: String =
         "a database that was given the newer password keeps it, and will refuse the earlier one"
 
-    var passwords: [DataMismatch] {
+    var passwords: [DataMismatch] { credentials(anyValueOf: []) }
+
+    /// The passwords that go back. Of the given Secrets, every value counts as one.
+    func credentials(anyValueOf secrets: Set<ObjectName>) -> [DataMismatch] {
         var users: [ObjectName: [Workload]] = [:]
         for workload in (workloads + restored + changes.map(\.new)).map(Workload.init) {
             for input in workload.inputs { users[input, default: []].append(workload) }
         }
-        return changes.flatMap {
-            storedPasswords($0, users: users[ObjectName($0.old)] ?? []) + passwordVariables($0)
+        return changes.flatMap { change -> [DataMismatch] in
+            let name = ObjectName(change.old)
+            return storedPasswords(change, users: users[name] ?? [], isAny: secrets.contains(name))
+                + passwordVariables(change)
         }
     }
 
-    private func storedPasswords(_ change: Change, users: [Workload]) -> [DataMismatch] {
+    private func storedPasswords(_ change: Change, users: [Workload], isAny: Bool) -> [DataMismatch]
+    {
         let (name, old, new) = (ObjectName(change.old), change.old.texts, change.new.texts)
         var mounts: [Workload.Mount] = []
+        let held: [String] = operatedClaims(using: name)
         let keys: [String] = old.keys.sorted().filter { key in
             guard let present = old[key], let earlier = new[key], present != earlier else {
                 return false
@@ -36,8 +43,8 @@ extension DataSurvey {
                 + readers.flatMap(\.references).filter { $0.source == name && $0.key == key }
                 .map(\.variable)
             let data = readers.flatMap(\.mounts).filter(holdsData)
-            guard Self.isPassword(named: names, present, earlier),
-                !data.isEmpty || Self.namesDatabase(names + [name.name], present)
+            guard isAny || Self.isPassword(named: names, present, earlier),
+                !data.isEmpty || !held.isEmpty || Self.namesDatabase(names + [name.name], present)
             else { return false }
             mounts += data
             return true
@@ -45,9 +52,18 @@ extension DataSurvey {
         guard !keys.isEmpty else { return [] }
         return [
             DataMismatch(
-                change.new, .keys(Set(keys)), claims: claimNames(mounts),
+                change.new, .keys(Set(keys)), claims: Set(claimNames(mounts) + held).sorted(),
                 "will get the earlier value of \(Wording.list(keys)); \(Self.outcome)")
         ]
+    }
+
+    /// The bound claims of the custom resources whose specs hold this name.
+    private func operatedClaims(using source: ObjectName) -> [String] {
+        let quoted: String = JSON.string(source.name).description
+        let owners: [String] = operated.filter { $0.spec.description.contains(quoted) }.map(\.uid)
+        return (claims ?? []).filter { claim in
+            claim.namedVolume != nil && claim.ownerReferences.contains { owners.contains($0.uid) }
+        }.map(\.name)
     }
 
     /// For a password in the template, or a template that takes it from another Secret.

@@ -28,6 +28,8 @@ package struct DataSurvey: Sendable {
     package var olderJobs: [Object] = []
     /// The Jobs that the undone action wrote; nil in a rewind, which covers them all.
     package var ownJobs: Set<ObjectName>?
+    /// The custom resources that own claims. Their operators read the Secrets that they name.
+    package var operated: [Object] = []
 
     package init() {}
 
@@ -49,6 +51,13 @@ package struct DataSurvey: Sendable {
                 }
                 return name.hasPrefix(prefix) && UInt(name.dropFirst(prefix.count)) != nil
             }
+        }
+    }
+
+    /// The present workloads that mount the claim, without those that a controller has made.
+    func users(ofClaim name: String) -> [Object] {
+        workloads.filter {
+            $0.controllerOwner == nil && claimNames(Workload($0).mounts).contains(name)
         }
     }
 

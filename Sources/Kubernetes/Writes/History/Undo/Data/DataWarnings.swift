@@ -31,15 +31,17 @@ final class DataWarnings {
         base = bases.values.min() ?? reader.past.newest
     }
 
+    /// Throws where a warning is not enough: a new database would get an earlier one's password.
     func sentences() async throws(APIError) -> [String] {
         var (result, count): ([String], Int) = ([], 0)
+        var isCut: Bool = false
         for (namespace, var survey) in try await surveys().sorted(by: { $0.key < $1.key })
         where !survey.changes.isEmpty || !survey.removed.isEmpty {
             try await complete(&survey, in: namespace)
+            try await requireOneInstallation(survey)
             for found in try await offThePool({ [survey] in survey.mismatches }) {
-                guard count < Self.shownMax else {
-                    return result + ["more settings go back without their data than are shown here"]
-                }
+                isCut = count >= Self.shownMax
+                if isCut { break }
                 guard let change = try await change(behind: found) else { continue }
                 count += 1
                 let advice = try await advice(for: found, change: change, survey)
@@ -49,6 +51,21 @@ final class DataWarnings {
             }
         }
         return result
+            + (isCut ? ["more settings go back without their data than are shown here"] : [])
+    }
+
+    private func requireOneInstallation(_ survey: DataSurvey) async throws(APIError) {
+        // What an installer generates for a Secret need not be called a password.
+        let generated: [ObjectName] = reader.rewind.subjects.filter { subject in
+            guard subject.name.kind == .secret, let then: Object = subject.then else {
+                return false
+            }
+            return then.uid != subject.now?.uid && CoreV1.Secret(then).type == "Opaque"
+        }.map(\.name)
+        for found in try await offThePool({ survey.credentials(anyValueOf: Set(generated)) }) {
+            try await reader.requireOneInstallation(
+                for: found, survey, outcome, at: bases[found.name] ?? base)
+        }
     }
 
     // MARK: - Reading
@@ -87,7 +104,7 @@ final class DataWarnings {
     /// The last version of a deleted object, if it was written after the one that returns.
     private func laterVersion(of name: ObjectName) async throws(APIError) -> Object? {
         guard let base = bases[name],
-            let life = try await reader.removals.of(name.key, after: base).first,
+            let life = try await reader.removals.of(name.key, after: base).last,
             life.written > base
         else { return nil }
         return try await reader.ending(of: name, at: life.end)?.request.before
@@ -104,6 +121,12 @@ final class DataWarnings {
         for case .create(let claim) in outcome.writes
         where claim.kind == .persistentVolumeClaim && claim.namespace == namespace {
             survey.claims?.append(claim)
+        }
+        let owners: [ObjectName] = (survey.claims ?? []).flatMap { claim in
+            claim.ownerReferences.compactMap { ObjectName($0, of: claim) }
+        }
+        for kind in Set(owners.map(\.kind)) where kind.custom != nil && kind.isNamespaced {
+            survey.operated += try await list(kind, in: namespace) ?? []
         }
         guard let jobs = try await list(.job, in: namespace) else { return }
         if reader.rewound == nil { survey.ownJobs = Set(bases.keys.filter { $0.kind == .job }) }
