@@ -108,7 +108,8 @@ class CutStreams(PodTools, unittest.TestCase):
         watch, person = Stream(Client(self.cluster, token)), self.shells({"token": token})
         token = self.brief_account_token()
         robot, deleted = (self.shells({"token": token}) for _ in range(2))
-        grant = Grant(self.cluster, "ann", "--role=edit", f"--expires={LIFETIME_SECONDS + 3}s")
+        grant = Grant(self.cluster, "ann", "--role=edit", "-ndefault",
+                      f"--expires={LIFETIME_SECONDS + 3}s")
         granted = self.shells({"token": grant.token})
         end = datetime.datetime.now(datetime.UTC) + datetime.timedelta(seconds=LIFETIME_SECONDS)
         pair = Maker(self.cluster.scratch + "/made").issue(
@@ -127,7 +128,7 @@ class CutStreams(PodTools, unittest.TestCase):
         self.fail_with(deleted, "the token belongs to a deleted ServiceAccount")
 
     def test_a_slow_reader_learns_of_a_revocation(self):
-        grant = Grant(self.cluster, "bob", "--role=edit")
+        grant = Grant(self.cluster, "bob", "--role=edit", "-ndefault")
         flooded = self.shells({"token": grant.token}, "cat /dev/zero")
         idle, readers = self.shells({"token": grant.token}), self.readers({"token": grant.token})
         socket = Stream(grant.client(), PROXY.format(82), WEBSOCKET)
@@ -153,7 +154,7 @@ class CutStreams(PodTools, unittest.TestCase):
         self.cluster.stop()
         self.cluster.up(prefix=["sh", "-c", 'echo $$ >"$0" && exec "$@"', members])
         wait_for("an exec", lambda: self.cluster.kubectl("exec", "db", "--", "true"), 90)
-        grant = Grant(self.cluster, "dan", "--role=edit")
+        grant = Grant(self.cluster, "dan", "--role=edit", "-ndefault")
         shells, readers = self.shells({"token": grant.token}), self.readers({"token": grant.token})
         # Each is charged over 1 MiB of the 64 MiB for connections, and the oldest give way.
         streams = [Stream(grant.client(), "/api/v1/namespaces/default/pods/db/portforward", SPDY)

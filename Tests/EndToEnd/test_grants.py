@@ -130,10 +130,21 @@ class Grants(PodTools, unittest.TestCase):
             self.assertEqual((done.code, done.out), (1, ""))
             self.assertIn("forbidden", done.err)
 
+    def test_an_editor_cannot_take_over_a_node(self):
+        self.cluster.kubectl("create", "namespace", "fenced")
+        before = self.cluster.get_json("namespace", "fenced")["metadata"]["resourceVersion"]
+        gus = Grant(self.cluster, "gus", "--role=admin", "-nfenced")
+        self.assertIn("Pod Security level baseline", gus.notes)
+        run([MARTLET, "undo", "-nfenced", "--to", before, "--yes", "--kubeconfig", gus.path])
+        start = ["run", "p", "--image=any", "--dry-run=server"]
+        gus.kubectl(*start)
+        self.assertIn("violates PodSecurity", gus.kubectl(*start, "--privileged", check=False).err)
+
     def test_mistakes_are_named_and_grant_nothing(self):
         for cause, words in [
                 ('no ClusterRole "edti"', "grant x --role=edti"),
                 ('"shpo" not found', "grant x --role=edit -n shop -n shpo"),
+                ("amounts to root", "grant x --role=edit"),
                 ("--expires is", "grant x --role=edit --expires=0s"),
                 ("a name has", "grant system:x --role=edit"), ("has no grant", "revoke x")]:
             done = self.martlet("access", *words.split(), check=False)
@@ -155,7 +166,8 @@ class Grants(PodTools, unittest.TestCase):
         self.create(pod("web", container(SERVER, readinessProbe={
             "tcpSocket": {"port": 82}, "periodSeconds": 1, "timeoutSeconds": 60})))
         self.ready("web")
-        bob, other = (Grant(self.cluster, name, "--role=edit") for name in ("bob", "bobby"))
+        bob, other = (Grant(self.cluster, name, "--role=edit", "-ndefault")
+                      for name in ("bob", "bobby"))
         session = Client(self.cluster, sign_in(self.cluster, bob.client()))
         self.assertEqual(session.get(MAPS), 200)
         kept = [Stream(other.client(), *one) for one in STREAMS]
@@ -244,7 +256,8 @@ class Grants(PodTools, unittest.TestCase):
         self.create(pod("shell", container(IDLE)))
         self.ready("shell")
         path = POD.replace("web", "shell") + "/exec?stdin=true&stdout=true&command=cat"
-        stream = Stream(Grant(self.cluster, "flo", "--role=edit").client(), path, CHANNELS)
+        flo = Grant(self.cluster, "flo", "--role=edit", "-ndefault")
+        stream = Stream(flo.client(), path, CHANNELS)
         kept = Stream(Client(self.cluster, admin=True), path, CHANNELS)
         for name in "replica-2", "replica-3":
             self.addCleanup(os.kill, self.cluster.pid(name), signal.SIGCONT)

@@ -50,6 +50,7 @@ extension Rewinder {
         if !revertsLinks, now.uid == subject.then?.uid { nameLinks(of: subject, now) }
         keepLivingOwners(&target, now)
         keepAddress(&target, now)
+        keepSecurityLevel(&target, of: subject, now)
         keepData(&target, now, at: subject.revision)
         if now.isBeingDeleted { return rescue(target, over: now, at: subject.revision) }
         if now.kind == .statefulSet {

@@ -1,3 +1,4 @@
+import Admission
 import Basics
 import Documents
 import Identity
@@ -70,10 +71,16 @@ struct GrantCall {
             let session: AdmissionSession = newSession()
             let earlier: [AccessGrant] = try await grants(session).filter { $0.user == grant.user }
             var notes: [String] = try await otherBindings(of: grant.user, session)
+            let confinement: GrantConfinement = try await GrantConfinement(wanted, session)
+            notes += confinement.notes
             var writes: [AdmittedWrite] = []
+            for namespace in confinement.unlabelled {
+                writes.append(try await setBaseline(of: namespace, options, session))
+            }
             for object in try await objects(of: grant, in: wanted.namespaces, session) {
                 try await require("create", object.kind, namespace: object.namespace)
-                let uid: String = writes.isEmpty ? grant.uid : Names.uid(using: &random)
+                let uid: String =
+                    object.kind == .clusterRole ? grant.uid : Names.uid(using: &random)
                 writes.append(
                     try await pipeline.stage(object, over: nil, uid: uid, options, session))
             }
@@ -89,6 +96,22 @@ struct GrantCall {
         }
         throw APIError(
             code: 409, reason: "Conflict", message: "the namespaces keep changing; try again")
+    }
+
+    private func setBaseline(
+        of namespace: Object, _ options: WriteOptions, _ session: AdmissionSession
+    ) async throws(APIError) -> AdmittedWrite {
+        let patch = AccessRequest(
+            verb: "patch", resource: "namespaces", namespace: namespace.name, name: namespace.name)
+        guard try await access.authorizer.allows(caller, patch) else {
+            var refusal: APIError = patch.refusal(caller)
+            refusal.message += "; a role that can make pods needs a Pod Security level there"
+            throw refusal
+        }
+        var labelled: Object = namespace
+        labelled.setLabel(BaselineLevel.label, BaselineLevel.name)
+        return try await pipeline.stage(
+            labelled, over: namespace, uid: namespace.uid, options, session)
     }
 
     /// The record comes first, so that a store that commits in parts leaves no binding without it.

@@ -8,7 +8,7 @@ import Views
 
 /// Enforces the Pod Security Standards that a namespace's labels select.
 struct PodSecurity: ValidatingAdmission {
-    private static let workloads: Set<ResourceKind> = [
+    static let workloads: Set<ResourceKind> = [
         .deployment, .replicaSet, .statefulSet, .daemonSet, .job, .cronJob, .replicationController,
         .podTemplate,
     ]
@@ -25,7 +25,7 @@ struct PodSecurity: ValidatingAdmission {
 
     func validate(_ request: AdmissionRequest, _ session: AdmissionSession) async throws(APIError) {
         if request.kind == .namespace { return try await validateNamespace(request, session) }
-        let pod: CoreV1.Pod = pod(in: request)
+        let pod: CoreV1.Pod = Self.pod(in: request.object, of: request.kind)
         // An existing pod can still be relabelled or lose its finalizers.
         if request.kind == .pod, let old = request.old, images(CoreV1.Pod(old)) == images(pod) {
             return
@@ -53,10 +53,10 @@ struct PodSecurity: ValidatingAdmission {
         pod.spec.containersOfAllTypes.map(\.image)
     }
 
-    private func pod(in request: AdmissionRequest) -> CoreV1.Pod {
-        var json: JSON = request.object
-        if request.kind == .pod { return CoreV1.Pod(json) }
-        if request.kind == .cronJob { json = BatchV1.CronJob(json).spec.jobTemplate.json }
+    static func pod(in object: JSON, of kind: ResourceKind) -> CoreV1.Pod {
+        var json: JSON = object
+        if kind == .pod { return CoreV1.Pod(json) }
+        if kind == .cronJob { json = BatchV1.CronJob(json).spec.jobTemplate.json }
         // Every workload has its template where a Job has.
         let template =
             CoreV1.PodTemplate(json).template.ifPresent ?? BatchV1.Job(json).spec.template
