@@ -16,6 +16,8 @@ final class TestCluster: Sendable {
     let server: APIServer
     let tokenKey = TokenKey()
     let isOutOfService = Locked(false)
+    /// If set, the time from which the age of past values is counted.
+    let historyTime = Locked<WallTime?>(nil)
     private let handler: any HTTPHandler
 
     init(
@@ -29,6 +31,7 @@ final class TestCluster: Sendable {
         options.representations = representations
         options.tokenKey = tokenKey
         options.isOutOfService = { [isOutOfService] in isOutOfService.withLock { $0 } }
+        options.historyClock = { [historyTime] in historyTime.withLock { $0 } ?? .now() }
         server = APIServer(store: store, options: options)
         handler = server.handler
         try await server.bootstrap()

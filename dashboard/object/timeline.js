@@ -92,6 +92,7 @@ export function timelineTab({ signal, revision: past }, subject) {
         result.continue
           ? button('Show older changes', () => read({ limit: query.limit + 100 }))
           : result.oldest.time && `History is retained since ${dateTime(result.oldest.time)}.`,
+        result.notes?.length > 0 && ` Note: ${result.notes.join('; ')}.`,
       );
     } catch (error) {
       fill(footer, card('', failure(error)));

@@ -225,7 +225,7 @@ export function failure(error) {
     0: 'Disconnected',
     403: 'Forbidden',
     404: 'Not found',
-    410: 'No longer retained',
+    410: 'No longer available',
   };
   const code = codeOf(error);
   return empty(

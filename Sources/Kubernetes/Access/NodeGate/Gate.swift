@@ -1,6 +1,7 @@
 import Basics
 public import GateCalls
 import Glibc
+import Journal
 import Kinds
 import ObjectCache
 import Objects
@@ -15,6 +16,7 @@ public final class Gate: Sendable {
 
     let pipeline: WritePipeline
     let addressSessions: AddressSessions
+    let recentPast: RecentPast
     private let renewals: CommitQueue
     private let writes: CommitQueue
     private let pods: Summaries = Summaries(.pod)
@@ -24,6 +26,7 @@ public final class Gate: Sendable {
     public init(_ pipeline: WritePipeline) {
         self.pipeline = pipeline
         addressSessions = AddressSessions(pipeline.cache)
+        recentPast = RecentPast(pipeline.cache.store, now: { pipeline.cache.wallTime })
         renewals = CommitQueue(workersMax: 1, pauseMilliseconds: Self.renewalPauseMilliseconds)
         writes = CommitQueue(
             workersMax: max(2, sysconf(Int32(_SC_NPROCESSORS_ONLN)) / 2), pauseMilliseconds: 0)

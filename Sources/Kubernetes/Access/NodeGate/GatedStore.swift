@@ -1,5 +1,6 @@
 public import Basics
 import Documents
+import Journal
 import Kinds
 import ObjectCache
 import Objects
@@ -46,7 +47,7 @@ public final class GatedStore: Store {
         _ request: RangeRequest, as encoding: any RangeEncoding, on queue: (any WorkQueue)?,
         _ done: @escaping Completion<RangeAnswer>
     ) {
-        if case .everything? = client?.visibility(of: request.range) {
+        if request.revision <= 0, case .everything? = client?.visibility(of: request.range) {
             return store.range(request, as: encoding, on: queue, done)
         }
         wholeRange(request, as: encoding, done)
@@ -54,6 +55,10 @@ public final class GatedStore: Store {
 
     private func read(_ request: RangeRequest) async throws(StoreError) -> RangeResponse {
         guard let client else { throw .permissionDenied }
+        if request.revision > 0 {
+            let start: Int64 = try await gate.recentPast.start()
+            guard request.revision >= start else { throw .compacted(at: start) }
+        }
         let boundPods = ObjectSelector(.pod, node: client.host)
         var whole: RangeRequest = request
         (whole.limit, whole.bytesMax) = (0, 0)
@@ -130,12 +135,15 @@ public final class GatedStore: Store {
 
     public func watch(_ request: WatchRequest) -> any WatchStream {
         guard let client else { return RefusedWatch() }
+        func recent(_ watch: any WatchStream) -> any WatchStream {
+            request.startRevision == 0 ? watch : RecentWatch(watch, gate.recentPast)
+        }
         return switch client.visibility(of: request.range) {
-        case .everything: gate.watch(request, nil)
-        case .boundPods: cache.storeWatch(request, ObjectSelector(.pod, node: client.host))
+        case .everything: recent(gate.watch(request, nil))
+        case .boundPods: recent(cache.storeWatch(request, ObjectSelector(.pod, node: client.host)))
         case .ifReferenced(let reference): ReferencedWatch(request, client, reference, cache)
-        case .ifUsed(let feature): FeatureWatch(gate.watch(request, nil), feature, cache)
-        case .summaries(let kind): gate.watch(request, gate.summaries(of: kind))
+        case .ifUsed(let feature): recent(FeatureWatch(gate.watch(request, nil), feature, cache))
+        case .summaries(let kind): recent(gate.watch(request, gate.summaries(of: kind)))
         case .ownEvent, .ofNode, .nothing: RefusedWatch()
         }
     }

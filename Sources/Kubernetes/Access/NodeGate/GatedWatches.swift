@@ -1,4 +1,5 @@
 import Basics
+import Journal
 import ObjectCache
 import Store
 
@@ -82,6 +83,55 @@ final class FeatureWatch: WatchStream {
                 done(.failure(error))
             }
         }
+    }
+
+    func requestProgress() { watch.requestProgress() }
+    func cancel() { watch.cancel() }
+}
+
+/// A watch that ends as compacted if it would deliver a change from before the `RecentPast`.
+final class RecentWatch: WatchStream {
+    private let watch: any WatchStream
+    private let past: RecentPast
+    /// The last revision whose events are hidden. Nil until that is known, and 0 once it is passed.
+    private let hidden: Locked<Int64?> = Locked(nil)
+
+    init(_ watch: any WatchStream, _ past: RecentPast) {
+        self.watch = watch
+        self.past = past
+    }
+
+    func next(bytesMax: Int, _ done: @escaping @Sendable (Result<WatchBatch, StoreError>) -> Void) {
+        guard let last: Int64 = hidden.withLock({ $0 }) else { return begin(bytesMax, done) }
+        guard last > 0 else { return watch.next(bytesMax: bytesMax, done) }
+        watch.next(bytesMax: bytesMax) { [self] result in
+            guard case .success(let batch) = result else { return done(result) }
+            guard !batch.events.contains(where: { $0.keyValue.modRevision <= last }) else {
+                watch.cancel()
+                return done(.failure(.compacted(at: last)))
+            }
+            if batch.revision >= last { hidden.withLock { $0 = 0 } }
+            done(result)
+        }
+    }
+
+    private func begin(
+        _ bytesMax: Int, _ done: @escaping @Sendable (Result<WatchBatch, StoreError>) -> Void
+    ) {
+        Task(priority: .utility) {
+            do throws(StoreError) {
+                let last: Int64 = try await past.start()
+                hidden.withLock { $0 = last }
+                next(bytesMax: bytesMax, done)
+            } catch {
+                watch.cancel()
+                done(.failure(error))
+            }
+        }
+    }
+
+    func eventsAtHand(bytesMax: Int) -> WatchBatch? {
+        hidden.withLock { $0 } == 0 ? watch.eventsAtHand(bytesMax: bytesMax) : nil
     }
 
     func requestProgress() { watch.requestProgress() }

@@ -84,6 +84,8 @@ let bootstrapTable: String = """
       create,read certificates. certificatesigningrequests
       create certificates. certificatesigningrequests/nodeclient
       bind Group system:bootstrappers:kubeadm:default-node-token
+    martlet:history-reader
+      use martlet.io history
     martlet:aggregated-metrics-reader
       into view
       read metrics. pods nodes

@@ -17,6 +17,7 @@ extension HistoryRequest {
         var notes: [JSON] = []
         let revision: Int64 = try await query.resolve("at", past, &notes)
         if let problem: String = notes.first?.stringValue { throw .badRequest(problem) }
+        try await PastValues(self, past).require(in: "", at: revision)
         let objects: [PlanQuestion.Stored] = try await copy(past, at: revision, hidesSecrets: false)
         try await caller.authorizeExport(of: objects.map { $0.key }, past, at: revision)
         for kind in Kinds.all { touched?.add("list", ObjectName(kind, namespace: "", name: "")) }

@@ -21,13 +21,17 @@ extension HistoryRequest {
         var items: [JSON] = []
         var budget: SizeBudget = .answer
         var position: Int64 = timeline.position
-        while let change: ObjectChange = try await timeline.next() {
+        let values = PastValues(self, past)
+        var hidesValues: Bool = false
+        while var change: ObjectChange = try await timeline.next() {
             let isUpdate: Bool = change.before != nil && change.after != nil
             if hidesStatus, isUpdate, change.fields.allSatisfy(\.isStatus) { continue }
             guard items.count < limit, !budget.isSpent else {
                 result["continue"] = .integer(position)
                 break
             }
+            try await values.conceal(&change, from: timeline.position, to: change.revision)
+            hidesValues = hidesValues || change.hidesValues
             let item: JSON = change.json(showsSecrets: showsSecrets)
             budget.charge(item)
             items.append(item)
@@ -35,6 +39,7 @@ extension HistoryRequest {
         }
         if items.isEmpty, start == nil { throw try await past.missing(subject) }
         result["items"] = .array(items)
+        result["notes"] = .array(hidesValues ? [.string(PastValues.note)] : [])
         return result
     }
 
@@ -72,6 +77,8 @@ extension HistoryRequest {
         let writes: [Bytes: ClientWrite] =
             changed.isEmpty ? [:] : try await lastWrites(from: from, to: to, past)
         let direct = changed.filter { writes[$0.key]?.start ?? 0 > $0.from }
+        let values = PastValues(self, past)
+        var hidesValues: Bool = false
         for (key, from) in direct + changed.filter({ writes[$0.key]?.start ?? 0 <= $0.from }) {
             guard let name = ObjectName(key: key) else { continue }
             var change = ObjectChange(subject: name)
@@ -87,12 +94,15 @@ extension HistoryRequest {
             if let write: ClientWrite = writes[key], write.start > from {
                 (change.time, change.author) = (write.time, write.author)
             }
+            try await values.conceal(&change, from: from, to: to)
+            hidesValues = hidesValues || change.hidesValues
             let item: JSON = change.json(showsSecrets: showsSecrets)
             budget.charge(item)
             items.append(item)
             noteListed(name)
             if showsSecrets, name.kind == .secret { touched?.add("get", name) }
         }
+        if hidesValues { notes.append(.string(PastValues.note)) }
         var noted: Set<AccessRequest> = []
         for revision in [from, to] {
             for kind in try await past.lostKinds(in: try query.namespace(), at: revision)

@@ -1,7 +1,7 @@
 public import Basics
 public import Documents
 public import Identity
-import Journal
+package import Journal
 import Kinds
 import ObjectCache
 public import Objects
@@ -23,6 +23,8 @@ public struct HistoryRequest: Sendable {
     package var nodeQueries: (any NodeQueries)?
     /// Without it, the preview of an undo knows no backup.
     package var volumeBackups: VolumeBackup.Lister?
+    /// A server shares one among its requests.
+    package var recentPast: RecentPast
     let query: HistoryQuery
 
     /// What `martlet changes` calls the writes of a `Rewind`.
@@ -46,6 +48,7 @@ public struct HistoryRequest: Sendable {
         self.pipeline = pipeline
         caller = Caller(authorizer: authorizer, user: user, touched: touched)
         self.query = HistoryQuery(value: query, now: { pipeline.cache.wallTime })
+        recentPast = RecentPast(pipeline.cache.store, now: { pipeline.cache.wallTime })
         id = BufferedRandom(pipeline.cache).next()
     }
 

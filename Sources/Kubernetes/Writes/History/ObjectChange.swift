@@ -26,6 +26,9 @@ extension ObjectName {
 
 /// The difference between two versions of an object, either of which may be absent.
 struct ObjectChange: Sendable {
+    /// Stands for a value that an answer does not show.
+    static let hidden: JSON = "(hidden)"
+
     let subject: ObjectName
     var before: Object?
     var after: Object?
@@ -35,7 +38,11 @@ struct ObjectChange: Sendable {
     var author: JournalEntry.Author?
     /// The version before this one has been compacted.
     var isOldest: Bool = false
+    /// Whether the caller may not see the values of that version. See `PastValues`.
+    var hidesBefore: Bool = false
+    var hidesAfter: Bool = false
 
+    var hidesValues: Bool { hidesBefore || hidesAfter }
     var fields: [FieldChange] { isOldest ? [] : FieldChange.between(before?.json, after?.json) }
 
     func json(showsSecrets: Bool = false, withFields: Bool = true) -> JSON {
@@ -53,10 +60,10 @@ struct ObjectChange: Sendable {
         var items: [JSON] = []
         for field in fields {
             var item: JSON = ["path": .string(field.path)]
-            let isHidden: Bool = subject.kind == .secret && !showsSecrets && Self.isSecret(field)
-            item["before"] = field.before.map { isHidden ? "(hidden)" : $0 }
-            item["after"] = field.after.map { isHidden ? "(hidden)" : $0 }
-            if isHidden { item["hidden"] = true }
+            let isSecret: Bool = subject.kind == .secret && !showsSecrets && Self.isSecret(field)
+            item["before"] = field.before.map { isSecret || hidesBefore ? Self.hidden : $0 }
+            item["after"] = field.after.map { isSecret || hidesAfter ? Self.hidden : $0 }
+            if isSecret || hidesValues { item["hidden"] = true }
             items.append(item)
         }
         json["fields"] = .array(items)

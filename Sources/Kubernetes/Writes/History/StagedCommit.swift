@@ -181,6 +181,18 @@ final class StagedCommit {
         changes.append(ObjectChange(subject: name, before: old, after: after))
     }
 
+    /// Hides the values that a dry run would bring back, where the caller may not read them.
+    func conceal(_ subjects: [Subject], by values: PastValues) async throws(APIError) {
+        let bases: [ObjectName: Int64] = Dictionary(subjects.map { ($0.name, $0.revision) }) { $1 }
+        guard let oldest: Int64 = bases.values.min() else { return }
+        for index in changes.indices where changes[index].after != nil {
+            let name: ObjectName = changes[index].subject
+            let isShown: Bool = try await values.mayShow(name, at: bases[name] ?? oldest)
+            changes[index].hidesAfter = !isShown
+        }
+        if changes.contains(where: \.hidesValues) { notes.append(PastValues.note) }
+    }
+
     /// False if something that was read has changed since.
     func commit() async throws(APIError) -> Bool {
         guard !options.isDryRun, writes.contains(where: { $0.mutation != nil }) else { return true }

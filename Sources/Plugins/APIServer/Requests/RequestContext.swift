@@ -14,11 +14,13 @@ final class RequestContext: Sendable {
     let representations: RepresentationCache
     /// Nil unless the response is a stream.
     let backlog: LoopBacklog?
+    /// A watch ends with status 410 in place of an event up to this revision.
+    let lastHiddenRevision: Int64
 
     init(
         info: RequestInfo, query: QueryParameters, request: HTTPRequest, identity: Identity,
         representation: Representation, kind: ResourceKind, representations: RepresentationCache,
-        backlog: LoopBacklog?
+        backlog: LoopBacklog?, lastHiddenRevision: Int64
     ) {
         self.info = info
         self.query = query
@@ -28,6 +30,7 @@ final class RequestContext: Sendable {
         self.kind = kind
         self.representations = representations
         self.backlog = backlog
+        self.lastHiddenRevision = lastHiddenRevision
     }
 
     var body: Bytes { request.body }

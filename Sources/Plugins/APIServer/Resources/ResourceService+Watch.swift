@@ -39,7 +39,8 @@ extension ResourceService {
             // A watch that waits for the store does not notice that its task is cancelled.
             try await withTaskCancellationHandler {
                 try await follow(
-                    changes, &session, from: start, until: deadline, sendsBookmarks: sendsBookmarks)
+                    changes, &session, from: start, hiding: context.lastHiddenRevision,
+                    until: deadline, sendsBookmarks: sendsBookmarks)
             } onCancel: {
                 changes.cancel()
             }
@@ -72,7 +73,7 @@ extension ResourceService {
 
     private func follow(
         _ watch: CacheWatch, _ session: inout WatchSession, from start: Int64,
-        until deadline: MonotonicTime, sendsBookmarks: Bool
+        hiding hidden: Int64, until deadline: MonotonicTime, sendsBookmarks: Bool
     ) async throws {
         session.output.onCancel { watch.cancel() }
         let timer: Task<Void, any Error> = Task {
@@ -113,6 +114,9 @@ extension ResourceService {
                 return try await session.sendError(
                     error.code == .compacted
                         ? .tooOld(asked: start, oldest: error.compactRevision) : APIError(error))
+            }
+            if let first: CacheEvent = batch.events.first, first.revision <= hidden {
+                return try await session.sendError(.tooOld(asked: start, oldest: hidden))
             }
             let bytes: Int = batch.events.reduce(0) { $0 + (($1.new ?? $1.old)?.valueBytes ?? 0) }
             try await offLoop(if: bytes > 256 << 10) {

@@ -31,6 +31,7 @@ extension APIServer {
         call.planner = options.planner
         call.volumeBackups = options.volumeBackups
         call.nodeQueries = tunnels
+        call.recentPast = recentPast
         var response = APIResponse(
             body: try await call.respond(
                 method: request.head.method, path: info.path, body: request.body

@@ -1,35 +1,62 @@
 import Basics
 import HTTP
+import History
 import Identity
+import Journal
 import Kinds
 import Objects
+import Pipeline
 import RBAC
 import Store
 
 extension APIServer {
-    /// Keeps a permission that is granted in a namespace from reaching an earlier namespace of
-    /// the same name through a list or watch. After status 410 clients list again.
+    /// Refuses a read of a past that the user may not see, with the status 410 of a compacted
+    /// revision, after which clients list again.
+    ///
+    /// Returns the last revision whose events a watch must not send. As in Kubernetes, a watch may
+    /// start before that if it has missed nothing.
     func checkPastVersion(
         _ info: RequestInfo, _ query: QueryParameters, _ kind: ResourceKind?, _ user: UserInfo
+    ) async throws(APIError) -> Int64 {
+        guard !user.isMaster, let revision = Self.pastRevision(info.verb, query) else { return 0 }
+        let action: AccessRequest = info.action(query, kind)
+        if !action.namespace.isEmpty {
+            try await requirePresentNamespace(for: action, kind, user, at: revision)
+        }
+        let start: Int64
+        do { start = try await recentPast.start() } catch { throw APIError(error) }
+        guard revision < start else { return 0 }
+        // A client that can list again must not fail because an authorization webhook is down.
+        let permission: AccessRequest = .history(in: action.namespace)
+        if try await access.authorizer.decide(user, permission).verdict == .allow { return 0 }
+        if info.verb == "watch" { return start }
+        if let text: String = query["continue"] { throw try ContinueToken(parsing: text).expiry }
+        throw .expired(
+            "The resourceVersion for the provided list is too old: " + AccessRequest.historyAdvice)
+    }
+
+    /// Keeps a permission that is granted in a namespace from reaching an earlier namespace of
+    /// the same name.
+    private func requirePresentNamespace(
+        for action: AccessRequest, _ kind: ResourceKind?, _ user: UserInfo, at revision: Int64
     ) async throws(APIError) {
-        guard let revision = Self.pastRevision(info.verb, query) else { return }
-        var everywhere: AccessRequest = info.action(query, kind)
+        var everywhere: AccessRequest = action
         everywhere.namespace = ""
         if try await access.authorizer.allows(user, everywhere) { return }
         if user.nodeName != nil, let kind, kind == .secret || kind == .configMap,
             !everywhere.name.isEmpty
         {
             return try await requirePresentValue(
-                kind.key(namespace: info.namespace, name: everywhere.name), at: revision)
+                kind.key(namespace: action.namespace, name: everywhere.name), at: revision)
         }
         var request = RangeRequest(
-            .key(ResourceKind.namespace.key(namespace: "", name: info.namespace)))
+            .key(ResourceKind.namespace.key(namespace: "", name: action.namespace)))
         request.isSerializable = service.store.newestRevision != nil
         guard let namespace: KeyValue = try await service.range(request).keyValues.first,
             revision < namespace.createRevision
         else { return }
         throw .expired(
-            "resource version \(revision) is older than the namespace \(info.namespace); "
+            "resource version \(revision) is older than the namespace \(action.namespace); "
                 + "reading it needs cluster-wide access")
     }
 
@@ -47,7 +74,9 @@ extension APIServer {
 
     /// Nil for a request that reads the present, or that its handler will reject.
     private static func pastRevision(_ verb: String, _ query: QueryParameters) -> Int64? {
-        guard let options = try? ResourceVersionOptions(query, isWatch: verb == "watch")
+        // The deletion of a collection answers with the list that it has read.
+        guard ["list", "watch", "deletecollection"].contains(verb),
+            let options = try? ResourceVersionOptions(query, isWatch: verb == "watch")
         else { return nil }
         let revision: Int64?
         if verb == "watch" {

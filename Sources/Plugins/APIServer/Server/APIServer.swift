@@ -1,6 +1,6 @@
 import Admission
 public import Audit
-import Basics
+package import Basics
 import CustomResources
 import DynamicAdmission
 import Fairness
@@ -8,6 +8,7 @@ public import HTTP
 public import History
 import Host
 public import Identity
+import Journal
 import Kinds
 public import Logging
 public import NIOCore
@@ -60,6 +61,8 @@ public final class APIServer: Sendable {
         public var log: Logger = .silent
         /// Tests give one of another size.
         package var representations: RepresentationCache?
+        /// Tells how old a past value is. Tests move it.
+        package var historyClock: @Sendable () -> WallTime = { .now() }
 
         package var disabledAdmission: Set<AdmissionSwitch> = []
         /// If false, no plan has a caller, so each request is checked anew. Tests compare the two.
@@ -95,6 +98,7 @@ public final class APIServer: Sendable {
     let documents: Documents
     let flowControl: FlowControl = FlowControl()
     let historyTurns: TenantTurns = TenantTurns()
+    let recentPast: RecentPast
     /// By `apis/GROUP/VERSION`.
     let aggregated: Locked<[String: AggregatedRoute]> = Locked([:])
     /// Also for the other writers in this process.
@@ -135,6 +139,7 @@ public final class APIServer: Sendable {
             extendsPodTokens: options.extendsPodTokens)
         customKinds = CustomKindCatalog(cache: cache, backends: backends, log: options.log)
         health = HealthChecks(store: store)
+        recentPast = RecentPast(store, now: options.historyClock)
         documents = Documents()
     }
 

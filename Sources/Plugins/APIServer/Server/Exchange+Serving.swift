@@ -106,15 +106,13 @@ extension Exchange {
 
     func waitForHandler() async throws(APIError) {
         guard let target else { throw .unknownPath }
-        if !info.namespace.isEmpty, info.verb == "list" || info.verb == "watch" {
-            try await server.checkPastVersion(info, query, target.kind, user)
-        }
+        let hidden: Int64 = try await server.checkPastVersion(info, query, target.kind, user)
         if plan.isStream { prepareForHandler() }
         let context = RequestContext(
             info: info, query: query, request: request, identity: Identity(info: user),
             representation: target.representation, kind: target.kind,
             representations: server.service.representations,
-            backlog: plan.isStream ? LoopBacklog(of: stream) : nil)
+            backlog: plan.isStream ? LoopBacklog(of: stream) : nil, lastHiddenRevision: hidden)
         let writer: HTTPResponseWriter? = plan.isStream ? self.writer() : nil
         if target.isBrief, request.body.count <= Self.briefBodyBytesMax {
             response = try await server.service.handle(context, writer)

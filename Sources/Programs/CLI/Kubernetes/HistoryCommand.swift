@@ -64,6 +64,6 @@ struct HistoryCommand: ReportingCommand {
             let time: String = ChangeText.time(result["oldest"] ?? .null)
             out.append("note: earlier changes have expired; the oldest time available is \(time)")
         }
-        return out
+        return out + (showsValues ? ChangeText.notes(result) : [])
     }
 }

@@ -62,6 +62,9 @@ extension HistoryRequest {
         }
         let remainders: [String] = wording.sentences(outcome.remainders)
         commit.notes = remainders + reader.omissions + outcome.notes + reader.notes + commit.notes
+        if try query.flag("dryRun") {
+            try await commit.conceal(reader.rewind.subjects, by: PastValues(self, reader.past))
+        }
         var restarts: [JSON]?
         if checks { restarts = await check(commit, outcome, reader) }
         var result: JSON = commit.json(showsSecrets: showsSecrets)

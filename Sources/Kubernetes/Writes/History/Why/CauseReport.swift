@@ -338,7 +338,10 @@ final class CauseReport {
                 write.start > suspect.after && fault.sources.contains(ObjectID(write.subject))
                     && (write.paths.isEmpty || write.paths.contains { !$0.hasPrefix("metadata") })
             }
-            if !isMended { return "it did not work before the change either: \(fault.message)" }
+            if isMended { continue }
+            let isShown = try await readable.values.mayShow(in: id.namespace, at: suspect.before)
+            return "it did not work before the change either"
+                + (isShown ? ": " + fault.message : "")
         }
         return nil
     }

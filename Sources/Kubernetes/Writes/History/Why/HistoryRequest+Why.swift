@@ -18,7 +18,10 @@ extension HistoryRequest {
         let earlier = try await query.retained("revision", past)
         let revision = earlier ?? pods?.revision ?? past.newest
         let time = earlier == nil ? now : try await past.time(at: revision) ?? now
-        let readable = ReadablePast(past: past, access: ReadAccess(self, past))
+        let readable = ReadablePast(
+            past: past, access: ReadAccess(self, past), values: PastValues(self, past),
+            quoted: earlier)
+        if let earlier { try await readable.values.require(in: scope.home, at: earlier) }
         if case .object(let id) = scope {
             try await readable.access.require(ObjectName(id), at: revision)
         } else {

@@ -12,11 +12,15 @@ import Store
 struct ReadablePast: RecordedPast {
     let past: Past
     let access: ReadAccess
+    let values: PastValues
+    /// The revision whose objects the findings quote, unless that is the present one.
+    let quoted: Int64?
 
     /// Notes a read that is allowed for the audit log.
     func mayRead(_ id: ObjectID, at revision: Int64) async throws(APIError) -> Bool {
         let name = ObjectName(id)
         guard try await access.reach(name)?.oldest ?? .max <= revision else { return false }
+        if let quoted, try await !values.mayShow(in: name.home, at: quoted) { return false }
         try await access.require(name, at: revision)
         return true
     }

@@ -57,8 +57,11 @@ struct CandidateList {
     func json(_ candidate: Candidate) async throws(APIError) -> JSON {
         var json: JSON = ["time": .string(candidate.time.rfc3339Micro), "linked": true]
         if let image = candidate.image {
+            let isShown: Bool = try await readable.values.mayShow(
+                in: image.workload.namespace, at: image.revision - 1)
+            let before: JSON = isShown ? .string(image.before) : ObjectChange.hidden
             json["image"] = [
-                "name": .string(image.name), "before": .string(image.before),
+                "name": .string(image.name), "before": before,
                 "after": .string(image.after), "workload": image.workload.json,
             ]
         } else if let visible = actions[candidate.revisions.lowerBound] {
