@@ -13,6 +13,7 @@ from cluster import KUBECTL, MARTLET, is_gone, run
 from network import require_isolated_root
 
 SMALL = ("--replicas=1", "--dns-upstream=127.0.0.1:9")
+SIMULATED = ("--replicas=1", "--runtime=simulated")
 THEIRS = {
     "apiVersion": "v1", "kind": "Config", "current-context": "shop",
     "clusters": [{"name": "shop", "cluster": {"server": "https://127.0.0.1:9"}}],
@@ -112,7 +113,7 @@ class NamedClusters(unittest.TestCase):
         for text, mode in ("users: []\nusers: []\n", 0o600), ("users: []\n", 0o400):
             self.config.write_text(text)
             self.config.chmod(mode)
-            flags = () if "late" in self.listed() else ("--runtime=simulated", *SMALL)
+            flags = () if "late" in self.listed() else SIMULATED
             self.assertIn("left as it is", self.martlet("start", "--name=late", *flags).err)
             self.assertEqual(self.config.read_text(), text)
         self.martlet("delete", "late")
@@ -121,7 +122,7 @@ class NamedClusters(unittest.TestCase):
         project = self.home / "project"
         run(["git", "init", "-q", str(project)])
         self.addCleanup(self.martlet, "stop", cwd=project)
-        self.martlet("start", "--runtime=simulated", *SMALL, cwd=project)
+        self.martlet("start", *SIMULATED, cwd=project)
         self.assertEqual(run(["git", "status", "--porcelain"], cwd=project).out, "")
         # The user's kubeconfig has no current context, so that of the folder counts.
         self.martlet("changes", cwd=project)
@@ -129,7 +130,7 @@ class NamedClusters(unittest.TestCase):
         (project / "data/notes").touch()
         self.addCleanup(self.martlet, "stop", "--data-dir=data", cwd=project)
         self.martlet("stop", cwd=project)
-        self.martlet("start", "--data-dir=data", "--runtime=simulated", *SMALL, cwd=project)
+        self.martlet("start", "--data-dir=data", *SIMULATED, cwd=project)
         listed = run(["git", "ls-files", "--others", "--exclude-standard"], cwd=project).out.split()
         self.assertIn("data/notes", listed)
         for name in listed:

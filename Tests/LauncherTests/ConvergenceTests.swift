@@ -1,4 +1,5 @@
 import Basics
+import ClusterSettings
 import Host
 import HostFiles
 import TestSupport
@@ -31,6 +32,23 @@ struct ConvergenceTests {
                 let (node, key) = ("node-\(1 + random.below(3))", "key-\(random.below(2))")
                 labels[node] = random.chance(1, in: 3) ? nil : [key: "\(random.below(2))"]
             }
+        }
+    }
+
+    @Test func aStoreThatGainsKubernetesIsLikeANewCluster() async throws {
+        let (new, store) = (FakeMachine(), FakeMachine())
+        let outcomes = try await onThread {
+            let first = store.start(["--store-only", "--replicas=1"])
+            store.state.withLock { $0.isRunning = false }
+            return [first] + [new, store].map { $0.start(["--runtime=process", "--replicas=1"]) }
+        }
+        #expect(outcomes == [.succeeded, .succeeded, .succeeded])
+        for host in [new, store] {
+            let stored = host.directory.load()
+            let inherited = try #require(try stored.settingFlagsFile.get()).inherited
+            #expect(Setting.onInNewClusters.allSatisfy { inherited.has($0) })
+            #expect(try stored.network.opensIngressToPods)
+            #expect(host.now.classes == ["standard"])
         }
     }
 

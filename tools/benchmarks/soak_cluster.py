@@ -22,9 +22,10 @@ class SoakCluster(Cluster):
         self.has_containers: bool = runtime == "containerd"
         self.http_port: int = free_ports(3)
         self.tls_port: int = self.http_port + 1
-        self.flags += ["--ingress-port", str(self.http_port),
-                       "--ingress-tls-port", str(self.tls_port),
-                       "--dns-upstream", f"127.0.0.1:{self.http_port + 2}"]
+        if self.has_containers:
+            self.flags += ["--ingress-port", str(self.http_port),
+                           "--ingress-tls-port", str(self.tls_port),
+                           "--dns-upstream", f"127.0.0.1:{self.http_port + 2}"]
         self.folder: pathlib.Path = pathlib.Path(self.directory).parent
         self.temporary: pathlib.Path = self.folder / "tmp"
         self.temporary.mkdir()

@@ -44,7 +44,8 @@ package struct HostPlan: Sendable, Equatable {
         let isForDevelopment: Bool =
             wanted.local == nil
             ? wanted.isForDevelopment && !layout.isRestored : layout.externalStore == nil
-        if !layout.isBootstrapped, isForDevelopment, wanted.kubernetes.isEnabled(.localStorage),
+        let isNew: Bool = !layout.isBootstrapped || wanted.local?.gainsKubernetes == true
+        if isNew, isForDevelopment, wanted.kubernetes.isEnabled(.localStorage),
             wanted.kubernetes.isEnabled(.controllers)
         {
             plan.chains.append([.makeStandardClass])

@@ -78,6 +78,11 @@ struct LocalSetup {
                 replicaCount: restored.replicaCount, nodes: restored.nodes,
                 kindLabels: restored.kindLabels)
             if restored.isStoreOnly { keepStore() }
+            if plan.shape.isStoreOnly, let name = specification.local?.settingForKubernetes {
+                throw CommandError(
+                    "nothing is restored: --\(name) has no effect on a store without Kubernetes;"
+                        + " leave it out, or add --no-store-only")
+            }
             let hostFiles: StoredHost = directory.load()
             if OwnNamespaces.current == nil, try plan.lacksRoot(hostFiles, isRoot: geteuid() == 0) {
                 throw IsolationNeeded()
@@ -130,7 +135,8 @@ struct LocalSetup {
         }
         return try SettingsAtStart(
             hostFiles, clusterFlags, isRestored: isRestored,
-            forgetting: specification.local?.forgotten ?? []
+            forgetting: specification.local?.forgotten ?? [],
+            gainsKubernetes: specification.local?.gainsKubernetes == true
         ).localFiles
     }
 

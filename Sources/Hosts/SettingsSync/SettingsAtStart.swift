@@ -4,7 +4,6 @@ package import ClusterSettings
 import Destinations
 package import HostFiles
 import PluginParameters
-import Supervisor
 
 /// Works out, before the store runs, which of a start's flags will write their settings.
 package struct SettingsAtStart {
@@ -21,7 +20,7 @@ package struct SettingsAtStart {
     /// a restore has put its files there.
     package init(
         _ hostFiles: StoredHost, _ options: HostOptions, isRestored: Bool = false,
-        forgetting forgotten: [String] = []
+        forgetting forgotten: [String] = [], gainsKubernetes: Bool = false
     ) throws {
         (directory, self.options) = (hostFiles.directory, options)
         let host = try hostFiles.joined
@@ -44,7 +43,9 @@ package struct SettingsAtStart {
             // An earlier release kept no value for these flags, so they count as repeated.
             let former = known.overlaid(with: given.filter { $0.isRetention || $0 == .addressPool })
             for setting in Setting.allCases { flags.inherited[setting] = former.text(setting) }
-        } else if saved == nil, host == nil, !isJoining {
+        }
+        if gainsKubernetes || saved == nil && host == nil && !hasServed && !isRestored && !isJoining
+        {
             for setting in Setting.onInNewClusters { flags.inherited[setting] = "true" }
         }
         let changes = isRestored ? given : flags.changes(in: given, known: known)
@@ -71,9 +72,6 @@ package struct SettingsAtStart {
         guard host.identity.role == .server else { return }
         if host.isWitness {
             flags.withdrawRequests()
-            for setting in try options.settings().settings {
-                say("note: --\(setting.rawValue) has no effect on a witness")
-            }
         } else if isJoining, options.apiAddress == .some(nil) {
             // A server that joins without the address does not take it from the others.
             flags.inherited[.apiAddress] = ""

@@ -31,6 +31,8 @@ package struct HostSetting: Sendable {
     package private(set) var defaultText: String?
     package private(set) var memory: Memory = .repeated
     package private(set) var needsRestart: Bool = true
+    /// On a host that lacks one of these, the setting would have no effect.
+    package private(set) var parts: Set<HostPart> = []
 
     /// Checks the texts of the flag, and puts their value into a specification.
     let apply: @Sendable ([String], inout HostSpecification) throws(FlagError) -> Void
@@ -87,6 +89,7 @@ extension HostSetting {
     func alias(_ name: String) -> HostSetting { with { $0.alias = name } }
     func byDefault(_ text: String) -> HostSetting { with { $0.defaultText = text } }
     func memory(_ memory: Memory) -> HostSetting { with { $0.memory = memory } }
+    func needs(_ parts: HostPart...) -> HostSetting { with { $0.parts.formUnion(parts) } }
     /// A running cluster takes a change without a restart.
     var live: HostSetting { with { $0.needsRestart = false } }
 

@@ -68,6 +68,9 @@ extension HostConfiguration {
         try refuse(
             "--audit-log-path must name a file",
             if: typed.contains { $0.name == "audit-log-path" && ["", "-"].contains($0.value) })
+        for flag in typed where flag.value == "-" && table[flag.name]?.isPath == true {
+            throw FlagError("--\(flag.name) takes a path and not -; write ./- for a path named -")
+        }
         do { try kubernetes.access.signIn.check() } catch { throw FlagError(error.description) }
     }
 
@@ -189,7 +192,6 @@ extension HostConfiguration {
     }
 
     private func checkAgent(configPath: String?) throws(FlagError) {
-        try refuse("--plugin is a flag of servers", if: has("plugin") && !has("node"))
         if let flag: String = joiningFlag {
             try refuse(
                 "\(flag) does not go with --node; did you mean --node-name?", if: has("node"))

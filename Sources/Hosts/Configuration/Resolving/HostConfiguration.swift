@@ -33,6 +33,7 @@ package struct HostConfiguration: Sendable {
     /// Remarks for the person who starts the host.
     package private(set) var notes: [String] = []
 
+    let command: HostCommandName
     let table: SettingTable
     let sources: [String: SettingSource]
     let stored: StoredHost
@@ -57,13 +58,17 @@ package struct HostConfiguration: Sendable {
         }
         host.remembered = merged.remembered
         var result = HostConfiguration(
-            specification: host, flags: merged.flags, facts: facts, table: asked.table,
-            sources: merged.sources, stored: stored)
+            specification: host, flags: merged.flags, facts: facts, command: asked.command,
+            table: asked.table, sources: merged.sources, stored: stored)
         try result.check(asked)
         result.addFacts(for: asked.command)
         if asked.command == .start { try result.completeStart(kind: asked.kind) }
         if asked.command.isLocal || facts.runsJoinedHost {
             result.notes = try result.dropWhatFilesNoLongerState(asked)
+        }
+        if result.specification.options.restore != nil {
+            let name: String? = result.settingForKubernetes
+            result.specification.local?.settingForKubernetes = name
         }
         return result
     }

@@ -25,6 +25,10 @@ package struct LocalOptions: Codable, Sendable, Equatable {
     package var mounts: [NodeMount]?
     /// The values of `--forget`.
     package var forgotten: [String]?
+    /// For a restore: a setting that was given and needs Kubernetes, which the source may lack.
+    package var settingForKubernetes: String?
+    /// Whether this start makes a Kubernetes cluster of a store that has never been one.
+    package var gainsKubernetes: Bool?
 
     package init() {}
 }

@@ -4,7 +4,7 @@ import SignIn
 extension HostSetting {
     /// The settings of the audit log, of Secret encryption and of sign-in.
     static let ofAccess: [HostSetting] = section(
-        .access, (audit + identity).map { $0.of(.sharedForServers) })
+        .access, (audit + identity).map { $0.of(.sharedForServers).needs(.controlPlane) })
 
     private static let audit: [HostSetting] = [
         HostSetting(
@@ -16,11 +16,11 @@ extension HostSetting {
         HostSetting(
             "audit-log-maxsize", \.kubernetes.access.auditLogMegabytesMax, auditLimit.named("MiB"),
             "The size at which the audit log is rotated."
-        ).byDefault("100"),
+        ).byDefault("100").needs(.auditLog),
         HostSetting(
             "audit-log-maxbackup", \.kubernetes.access.auditLogBackups, auditLimit.named("count"),
             "How many rotated audit logs are kept."
-        ).byDefault("10"),
+        ).byDefault("10").needs(.auditLog),
         HostSetting(
             "secrets-encryption", \.kubernetes.access.encryptsSecrets, .toggle,
             "Encrypt Secrets in the store. Stays on for the data directory."
@@ -76,12 +76,15 @@ extension HostSetting {
             "Its version of SubjectAccessReview. (default: v1beta1)"),
         signIn(
             "dashboard-oidc-client-id", "id",
-            "The dashboard's OIDC client. (default: the first audience)"),
+            "The dashboard's OIDC client. (default: the first audience)"
+        ).needs(.dashboard),
         signIn(
             "dashboard-oidc-client-secret-file", "file",
-            "That client's secret, unless it is a public client."),
+            "That client's secret, unless it is a public client."
+        ).needs(.dashboard),
         signIn(
-            "dashboard-oidc-scopes", "names", "Its scopes beside openid. (default: email,profile)"),
+            "dashboard-oidc-scopes", "names", "Its scopes beside openid. (default: email,profile)"
+        ).needs(.dashboard),
     ]
 
     private static var auditLimit: FlagSyntax<Int> {

@@ -4,7 +4,7 @@ extension HostSetting {
     /// The settings of the backup schedule, and those that start a cluster from a backup.
     static let ofBackups: [HostSetting] =
         (section(.backups, schedule) + section(.restoring, restoring.map { $0.memory(.once) }))
-        .map { $0.of(.servers) }
+        .map { $0.of(.servers).needs(.server) }
 
     private static let schedule: [HostSetting] = [
         HostSetting(

@@ -17,26 +17,29 @@ extension HostSetting {
         ).memory(.once),
         HostSetting(
             "tls-san", \.options.tlsNames, .list(tlsNames),
-            "Further name or address for the API's certificate; repeatable."),
+            "Further name or address for the API's certificate; repeatable."
+        ).needs(.controlPlane),
         HostSetting(
             "api-address", \.options.apiAddress,
             FlagSyntax<IPAddress?>.one(apiAddress) { " is an IPv4 unicast address, not \($0)" }
                 .named("ip"),
             "Free IPv4 address on the servers' subnet at which one of them answers, or `none`."
                 + " Servers that join later take it over."
-        ).memory(.cluster),
+        ).memory(.cluster).needs(.controlPlane),
         HostSetting(
             "address-pool", \.options.addressPool, .checked(addressPool).named("cidr,..."),
             "Free addresses on the hosts' subnet for LoadBalancer Services and Gateways."
                 + " Takes CIDRs and FIRST-LAST ranges, and replaces the cluster's pool."
-        ).memory(.cluster),
+        ).memory(.cluster).needs(.controlPlane),
         HostSetting(
             "pod-network", \.options.podNetwork,
             .one(PodNetworkMode.init) { " is vxlan, direct, cni or wireguard, not \($0)" },
-            "Pod traffic between hosts, for the whole cluster. By default vxlan."),
+            "Pod traffic between hosts, for the whole cluster. By default vxlan."
+        ).needs(.controlPlane),
         HostSetting(
             "store-port", \.options.storePort, .integer(1...65_534) { " is 1 to 65534, not \($0)" },
-            "Store client port; the peer port is the next one. By default 2379."),
+            "Store client port; the peer port is the next one. By default 2379."
+        ).needs(.replica),
     ]
 
     private static let joinedHost: [HostSetting] = [
@@ -65,19 +68,24 @@ extension HostSetting {
         HostSetting(
             "node-external-ip", \.options.externalAddresses,
             .one(externalAddresses) { " is a unicast address or V4,V6, not \($0)" }.named("ip"),
-            "Address at which clients outside reach this host, also through NAT, or V4,V6."),
+            "Address at which clients outside reach this host, also through NAT, or V4,V6."
+        ).needs(.node),
         HostSetting(
             "node-label", \.options.labels, .list(labels).named("key=value"),
-            "Label of a new Node; repeatable."),
+            "Label of a new Node; repeatable."
+        ).needs(.node),
         HostSetting(
             "node-taint", \.options.taints, .list(taints).named("key[=value]:effect"),
-            "Taint of a new Node; repeatable."),
+            "Taint of a new Node; repeatable."
+        ).needs(.node),
         HostSetting(
             "cni-conf-dir", \.options.cniConfiguration, .folder,
-            "With --pod-network cni: the configuration. By default /etc/cni/net.d."),
+            "With --pod-network cni: the configuration. By default /etc/cni/net.d."
+        ).needs(.node),
         HostSetting(
             "cni-bin-dir", \.options.cniPlugins, .folder,
-            "With --pod-network cni: the plugins. By default /opt/cni/bin."),
+            "With --pod-network cni: the plugins. By default /opt/cni/bin."
+        ).needs(.node),
     ]
 
     /// These say which process of which directory a command runs.
@@ -100,7 +108,7 @@ extension HostSetting {
         HostSetting(
             "api-port", \.options.apiPort, .integer(1...65_535) { " is 1 to 65535, not \($0)" },
             "Port of the API, with --cluster-init, --server or --store-endpoints."
-        ).of(.only(.server)),
+        ).of(.only(.server)).needs(.controlPlane),
         HostSetting("describe-etcd-flags", .toggle, nil).of(.only(.server)).memory(.once),
     ]
 

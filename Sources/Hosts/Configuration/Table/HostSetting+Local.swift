@@ -17,7 +17,7 @@ extension HostSetting {
         HostSetting(
             "kind-config", .text.named("file"),
             "Take the name, nodes, labels and ports from a file of kind; - for standard input."
-        ).of(.only(.start)).memory(.once),
+        ).of(.only(.start)).memory(.once).needs(.supervisor),
         HostSetting(
             "forget", .texts.named("flag"),
             "Drop a remembered variable, or a flag named without dashes; repeatable."
@@ -32,7 +32,9 @@ extension HostSetting {
             },
             "Number of nodes: up to 64, or 5000 simulated ones. Defaults to the current number, or"
                 + " 1 for a new cluster."
-        ).of(.local).kept(in: "cluster.json") { [String(try $0.layout.nodes.count)] },
+        ).of(.local).needs(.supervisor).kept(in: "cluster.json") {
+            [String(try $0.layout.nodes.count)]
+        },
         HostSetting(
             "replicas", \.localOptions.replicas, .integer,
             "Number of replicas (servers, with --store-endpoints): 1, 3 or 5. Defaults to the"
@@ -73,7 +75,7 @@ extension HostSetting {
             "registries", \.options.runtime.registries, .folder.named("file"),
             "Mirrors, logins and certificates for registries, as in k3s's registries.yaml."
         ).kept(in: "runtime.json") { [try $0.runtime.registries].compactMap { $0 } },
-    ].map { $0.of(.hosts) }
+    ].map { $0.of(.hosts).needs(.supervisor) }
 
     private static let isolation: [HostSetting] = [
         HostSetting(
@@ -86,7 +88,7 @@ extension HostSetting {
             .list(publishedPorts).named("[address:]host-port:port[/udp]"),
             "Lead a port of the host to an isolated cluster's node port, host port, load balancer"
                 + " or ingress; repeatable. The address defaults to 127.0.0.1."),
-    ].map { $0.of(.local) }
+    ].map { $0.of(.local).needs(.supervisor) }
 
     private static let shape: [HostSetting] = [
         HostSetting(

@@ -5,7 +5,8 @@ import PluginParameters
 
 extension HostSetting {
     /// The settings of the address ranges, the Service proxy, DNS and the ingress.
-    static let ofNetwork: [HostSetting] = section(.network, proxy + ingress)
+    static let ofNetwork: [HostSetting] = section(
+        .network, proxy + ingress.map { $0.needs(.network, .ingress) } + [classes])
 
     private static let proxy: [HostSetting] = [
         HostSetting(
@@ -15,7 +16,7 @@ extension HostSetting {
                 ipv6: (IPv6Ranges.serviceRange, "/64 to /124")),
             "Range of Service addresses, fixed at the first start. Usually 10.96.0.0/16."
                 + " For dual stack, V4,V6."
-        ).kept(in: "network.json") { [try $0.network.serviceCIDR] },
+        ).needs(.supervisor).kept(in: "network.json") { [try $0.network.serviceCIDR] },
         HostSetting(
             "cluster-cidr", \.kubernetes.network.clusterRanges,
             ranges(
@@ -23,28 +24,33 @@ extension HostSetting {
                 ipv6: (IPv6Ranges.clusterRange, "/32 to /63")),
             "Range of pod addresses; each node gets a /24. Usually 10.244.0.0/16."
                 + " For dual stack, V4,V6; each node also gets a /64."
-        ).kept(in: "network.json") {
+        ).needs(.supervisor).kept(in: "network.json") {
             [try $0.network.clusterRanges.map(\.description).joined(separator: ",")]
         },
         HostSetting(
             "proxy-mode", \.kubernetes.network.proxyMode,
             .one(ProxyMode.init) { " \($0) is not nftables, iptables or ipvs" },
             "How Services are routed: nftables (the default), iptables or ipvs."
-        ).kept(in: "network.json") { [try $0.network.proxyMode.rawValue] },
+        ).needs(.supervisor, .network).kept(in: "network.json") {
+            [try $0.network.proxyMode.rawValue]
+        },
         HostSetting(
             "dns-upstream", \.kubernetes.network.dnsUpstreams,
             FlagSyntax<DNSUpstream>.checked(upstream).named("[domain=]address[:port]").each,
             "Resolver for names outside the cluster, or for those in one domain; repeatable."
-                + " By default from /etc/resolv.conf."),
+                + " By default from /etc/resolv.conf."
+        ).needs(.network),
         HostSetting(
             "nodeport-addresses", \.kubernetes.network.nodePortRanges,
             .one(NetworkOptions.nodePortRanges) { " \($0) is not `primary` or address ranges" }
                 .named("cidr,..."),
             "Also open node ports on the host's addresses in these ranges, or only on the"
-                + " node's with `primary`. By default on all in iptables mode, else `primary`."),
+                + " node's with `primary`. By default on all in iptables mode, else `primary`."
+        ).needs(.network, .proxy),
         HostSetting(
             "proxy-health-port", \.kubernetes.network.healthPort, port(from: 0),
-            "Port of the proxy's /healthz and /livez; 0 turns it off. By default 10256."),
+            "Port of the proxy's /healthz and /livez; 0 turns it off. By default 10256."
+        ).needs(.network, .proxy),
     ]
 
     private static let ingress: [HostSetting] = [
@@ -66,12 +72,13 @@ extension HostSetting {
             "ingress-for-pods", \.kubernetes.network.opensIngressToPods, .invertible,
             "Whether pods reach the ingress at their node's address, as they do in a new cluster."
         ).of(.local).kept(in: "network.json") { [String(try $0.network.opensIngressToPods)] },
-        HostSetting(
-            "ingress-class", \.ingressClasses,
-            FlagSyntax<String>.checked(ingressClass).named("name").each,
-            "Also serve the Ingresses of this class, such as nginx; repeatable."
-        ).of(.servers).live,
     ]
+
+    private static let classes: HostSetting = HostSetting(
+        "ingress-class", \.ingressClasses,
+        FlagSyntax<String>.checked(ingressClass).named("name").each,
+        "Also serve the Ingresses of this class, such as nginx; repeatable."
+    ).of(.servers).live.needs(.supervisor, .ingress)
 
     private typealias RangeRule = (parse: @Sendable (String) -> IPNetwork?, lengths: String)
 

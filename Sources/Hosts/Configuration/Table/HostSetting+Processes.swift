@@ -4,14 +4,15 @@ import HostFiles
 extension HostSetting {
     /// The settings of the Kubernetes components, and of what they log and measure.
     static let ofProcesses: [HostSetting] =
-        components + section(.configuration, configuration) + section(.history, retention)
+        components + section(.configuration, configuration)
+        + section(.history, retention.map { $0.needs(.retention) })
         + section(.monitoring, monitoring)
 
     private static let components: [HostSetting] = [
         HostSetting(
             "manifests", \.options.manifestFolder, .path.named("dir"),
             "Apply the manifests in this directory, and delete the objects that leave it."
-        ).of(.servers),
+        ).of(.servers).needs(.controlPlane),
         HostSetting(
             "disable", \.kubernetes.disabled, .list(disabled).named("names"),
             "Components to turn off, comma-separated: \(componentNames)."),
@@ -20,7 +21,7 @@ extension HostSetting {
             .integer(0...Int(UInt32.max)) { " is 0 to \(UInt32.max), not \($0)" }.named("count"),
             "Agents' tunnels that a server keeps open while they are idle; it asks for the others"
                 + " when it needs them. (default: 128)"
-        ).of(.sharedForServers),
+        ).of(.sharedForServers).needs(.controlPlane),
     ]
 
     private static let configuration: [HostSetting] = [
@@ -41,11 +42,11 @@ extension HostSetting {
         HostSetting(
             "plugin", \.kubernetes.pluginPaths, .paths,
             "Program built with MartletPlugin; repeatable."
-        ).of(.sharedForServers),
+        ).of(.sharedForServers).needs(.controlPlane),
         HostSetting(
             "kubelet-arg", \.kubernetes.kubeletArguments, .texts.named("name=value"),
             "A node setting, named as the kubelet's flag, such as max-pods=200. Repeatable."
-        ).of(.sharedForNodes),
+        ).of(.sharedForNodes).needs(.node),
         HostSetting(
             "offline-start",
             FlagSyntax<String>.one({ ["safe", "all", "none"].contains($0) ? $0 : nil }) {
@@ -53,14 +54,15 @@ extension HostSetting {
             }.named("safe|all|none"),
             "Which pods start after a reboot while no server answers. By default safe: those whose"
                 + " twin on another node could do no harm."
-        ) { $0.kubernetes.kubeletArguments.append("offline-start=" + $1) }.of(.sharedForNodes),
+        ) { $0.kubernetes.kubeletArguments.append("offline-start=" + $1) }.of(.sharedForNodes)
+            .needs(.node),
         // A supervisor of release 0.5 gives its children the file in this way, so that a later
         // mistake in it does not stop their restart.
         HostSetting("checked-scheduler-config", .file, nil) { $0.kubernetes.schedulerFile = $1 },
         HostSetting(
             "scheduler-config", \.kubernetes.schedulerFile, .file,
             "A KubeSchedulerConfiguration with profiles and extenders."
-        ).of(.sharedForServers),
+        ).of(.sharedForServers).needs(.controlPlane, .scheduler),
     ]
 
     private static let retention: [HostSetting] = [
@@ -73,21 +75,23 @@ extension HostSetting {
             "volume-trash-retention", \.kubernetes.volumeTrashSeconds, retentionTime,
             "How long a node keeps the data of a deleted local volume for undo, unless its disk"
                 + " fills; 0 removes it at once. (default: as --history-retention)"
-        ).of(.sharedForNodes),
+        ).of(.sharedForNodes).needs(.kubernetes),
     ]
 
     private static let monitoring: [HostSetting] = [
         HostSetting(
             "scheduler-metrics-port", \.kubernetes.schedulerMetricsPort, metricsPort,
             "Serve the scheduler's metrics on 127.0.0.1."
-        ).of(.sharedForServers),
+        ).of(.sharedForServers).needs(.controlPlane, .scheduler),
         HostSetting(
             "proxy-metrics-port", \.kubernetes.proxyMetricsPort, metricsPort,
             "Serve the proxy's metrics on 127.0.0.1; 0 turns that off. By default 10249 on a joined"
-                + " host."),
+                + " host."
+        ).needs(.network),
         HostSetting(
             "ingress-access-log", \.kubernetes.logsIngressRequests, .toggle,
-            "Log each request of the ingress in the network process's log."),
+            "Log each request of the ingress in the network process's log."
+        ).needs(.network, .ingress),
     ]
 
     private static var retentionTime: FlagSyntax<UInt64> {

@@ -3,7 +3,9 @@ import HostFiles
 extension HostSetting {
     /// The settings of the replicas, and those of an external etcd in their place.
     static let ofStore: [HostSetting] = section(
-        .store, voter.map { $0.of(.only(.server)) } + (replicas + external).map { $0.of(.servers) })
+        .store,
+        voter.map { $0.of(.only(.server)).needs(.replica) }
+            + replicas.map { $0.of(.servers).needs(.replica) } + external.map { $0.of(.servers) })
 
     private static let voter: [HostSetting] = [
         HostSetting(
@@ -29,17 +31,20 @@ extension HostSetting {
         HostSetting(
             "snapshot-every", \.store.snapshotSeconds,
             .seconds { _ in " is a time as 30s, 10m, 6h or 1d" },
-            "Snapshot interval, such as 30s, 10m, 6h or 1d (default with --archive: 6h)."),
+            "Snapshot interval, such as 30s, 10m, 6h or 1d (default with --archive: 6h)."
+        ).needs(.server),
         HostSetting(
             "snapshot-keep", \.store.snapshotsKept, .integer(1...Int.max) { _ in " is at least 1" },
             "Snapshots to keep."
-        ).byDefault("10"),
+        ).byDefault("10").needs(.server),
         HostSetting(
             "snapshot-dir", \.store.snapshotFolder, .path,
-            "Directory for snapshots and archives (default: DATA-DIR/snapshots)."),
+            "Directory for snapshots and archives (default: DATA-DIR/snapshots)."
+        ).needs(.server, .snapshots),
         HostSetting(
             "archive", \.store.archives, .toggle,
-            "Archive the log for point-in-time restore, back to the oldest retained snapshot."),
+            "Archive the log for point-in-time restore, back to the oldest retained snapshot."
+        ).needs(.server),
     ]
 
     /// The help gives kube-apiserver's names for these in brackets.
@@ -51,19 +56,22 @@ extension HostSetting {
                 + " https://10.0.0.1:2379 [--etcd-servers]."),
         HostSetting(
             "store-cacert", \.etcd.authorityPath, .path,
-            "CA certificate for etcd, a PEM file [--etcd-cafile]."),
+            "CA certificate for etcd, a PEM file [--etcd-cafile]."
+        ).needs(.etcdTLS),
         HostSetting(
             "store-cert", \.etcd.certificatePath, .path,
-            "Client certificate for etcd, a PEM file [--etcd-certfile]."),
+            "Client certificate for etcd, a PEM file [--etcd-certfile]."
+        ).needs(.etcdTLS),
         HostSetting(
             "store-key", \.etcd.keyPath, .path,
-            "Key of that client certificate, a PEM file [--etcd-keyfile]."),
+            "Key of that client certificate, a PEM file [--etcd-keyfile]."
+        ).needs(.etcdTLS),
         HostSetting(
             "store-compaction-interval", \.store.compactionSeconds,
             .seconds(zero: "0") { _ in " is a time as 30s or 5m, or 0" },
             "Interval between etcd compactions, such as 5m; 0 disables them"
                 + " [--etcd-compaction-interval]."
-        ).byDefault("5m"),
+        ).byDefault("5m").needs(.etcd),
     ]
 }
 

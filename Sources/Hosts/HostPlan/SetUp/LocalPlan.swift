@@ -44,8 +44,10 @@ package struct LocalPlan: Sendable {
 
     /// Runs a store as a store although no flag says so, because Kubernetes would write its objects
     /// among the user's keys, and compact their history. Returns whether that changes the plan.
+    /// If a flag does add Kubernetes, the cluster gets the defaults of a new one.
     package mutating func keepStore() -> Bool {
         guard !shape.isStoreOnly, !specification.addsKubernetes, shape.externalStore == nil else {
+            if !shape.isStoreOnly { specification.local?.gainsKubernetes = true }
             return false
         }
         (shape.isStoreOnly, shape.nodeCount) = (true, 0)
@@ -104,6 +106,9 @@ package struct LocalPlan: Sendable {
         var network: NetworkSettings = try select(runtime == .simulated && !isFixed ? 0 : highest)
         if highest > network.podRanges.capacity {
             network.clusterRange = NetworkSettings.simulatedRange
+        }
+        if local.gainsKubernetes == true {
+            network.ingressForPods = asked.opensIngressToPods ?? true
         }
         if network.localPoolSince == nil {
             network.localPoolSince = hostFiles.hasLayout ? now : WallTime(seconds: 0)
