@@ -14,13 +14,14 @@ class InterruptedRestore(unittest.TestCase):
     def test_a_signal_removes_the_staging_folders(self):
         folder = pathlib.Path(self.enterContext(tempfile.TemporaryDirectory()))
         # Opening a pipe without a writer blocks, which holds the restore in the middle.
-        os.mkfifo(folder / "snapshot")
+        (folder / "saved").mkdir()
+        os.mkfifo(folder / "saved" / "1.snapshot")
         for number in (signal.SIGINT, signal.SIGTERM):
             restore = subprocess.Popen([MARTLET, "store", "snapshot", "restore",
-                                        folder / "snapshot", "--data-dir", folder / "new"])
+                                        folder / "saved", "--data-dir", folder / "new"])
             self.addCleanup(restore.kill)
             wait_for("the restore has begun", (folder / "new.scratch").exists)
             (folder / "new.restoring" / "replica-1").mkdir(parents=True)
             restore.send_signal(number)
             self.assertEqual(restore.wait(timeout=60), 130)
-            self.assertEqual(os.listdir(folder), ["snapshot"])
+            self.assertEqual(os.listdir(folder), ["saved"])

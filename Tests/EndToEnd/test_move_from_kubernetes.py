@@ -118,6 +118,7 @@ class MoveFromKubernetes(unittest.TestCase):
     def test_encrypted_objects_need_the_right_key(self):
         _, done = self.take("--kubernetes")
         self.assertIn("left out: 1 secrets (default/key): encrypted", done.out)
+        self.assertEqual(done.code, 3)
         cluster, done = self.take(
             "--kubernetes", f"--encryption-provider-config={self.folder}/wrong")
         self.assertNotEqual(done.code, 0)

@@ -131,6 +131,11 @@ class SteeringTests(FuzzTools, unittest.TestCase):
                 self.assertRegex(done.out.splitlines()[-1], verdict)
                 self.assertEqual(done.code, code)
 
+    def test_a_history_has_standard_output_for_itself(self):
+        done = self.fuzz("--seed 1 --minutes 9 --steps 1 --history -")
+        self.assertTrue(json.loads(done.out))
+        self.assertIn("1 seeds from 1: ok", done.err)
+
     def test_a_full_disk_is_an_error(self):
         done = self.fuzz("--seed 1 --steps 1 --history /dev/full", check=False)
         self.assertEqual(done.code, 74)

@@ -103,7 +103,9 @@ class OnAnyStore(RewindTools):
             self.martlet("changes -n one").out,
             rf"\n{bad['revision']} +20\S+Z +kubernetes-admin +kubectl apply +updated configmap/a, "
             r"updated configmap/b, created configmap/c\n")
-        self.martlet(f"undo --change {bad['revision']} -y")
+        elsewhere = self.martlet(f"undo --change {bad['revision']} -y -n two", check=False)
+        self.assertIn("the action also changed the namespace one", elsewhere.err)
+        self.martlet(f"undo --change {bad['revision']} -y -n one")
         self.assertEqual(self.values("one"), {"a": "good", "b": "good"})
         self.assertEqual(self.get("-n one cm a")["metadata"]["labels"], {"kept": "yes"})
         undo = self.last_change("one")

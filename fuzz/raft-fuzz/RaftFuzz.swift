@@ -77,6 +77,9 @@ struct RaftFuzz: ParsableCommand {
         guard !random || firstSeed == nil else {
             throw ValidationError("--random does not go with --first-seed")
         }
+        guard minutes == nil || seeds == nil else {
+            throw ValidationError("--minutes does not go with --seeds")
+        }
         guard exhaust || bounds.isEmpty else { throw ValidationError("--bounds needs --exhaust") }
         let isOfSeeds: [Bool] = [
             seed != nil, firstSeed != nil, seeds != nil, random, steps != Self.stepsUsual, trace,
@@ -99,7 +102,7 @@ struct RaftFuzz: ParsableCommand {
             Self.complain("Warning: --seed overrides --first-seed and --seeds")
         }
         if seed != nil, random { Self.complain("Warning: --seed overrides --random") }
-        if minutes != nil, seeds != nil { Self.complain("Warning: --minutes overrides --seeds") }
+        if seed != nil, minutes != nil { Self.complain("Warning: --seed overrides --minutes") }
     }
 
     /// Prints at once, so that the line survives an interrupted run.
@@ -150,16 +153,18 @@ struct RaftFuzz: ParsableCommand {
         if worker { Glibc.exit(Worker.run(first: first, count: count, settings)) }
         if exhaust { Glibc.exit(try runSearch(settings)) }
         noteOverrides()
+        let files = try SeedFiles(report: report, history: history)
         if random, seed == nil {
             firstSeed = .random(in: 1...min(9_999_999_999, .max - count))
             Self.announce("starting at --first-seed \(first)")
         }
-        Glibc.exit(runCampaign(settings, try SeedFiles(report: report, history: history)))
+        Glibc.exit(runCampaign(settings, files))
     }
 
     /// Returns the exit code.
     private func runCampaign(_ settings: Worker.Settings, _ files: SeedFiles) -> Int32 {
-        var campaign = Campaign(first: first, count: count, minutes: minutes, processes: workers)
+        var campaign = Campaign(
+            first: first, count: count, minutes: seed == nil ? minutes : nil, processes: workers)
         campaign.isWhole =
             settings.steering.arguments.isEmpty && settings.mutant.isEmpty && !plantBug
             && steps >= Self.stepsUsual

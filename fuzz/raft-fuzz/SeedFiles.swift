@@ -14,14 +14,18 @@ struct SeedFiles {
 
         init(_ path: String) throws {
             self.path = path
-            descriptor = unsafe open(path, O_WRONLY | O_CREAT | O_CLOEXEC, 0o666)
+            descriptor =
+                path == "-"
+                ? fcntl(STDOUT_FILENO, F_DUPFD_CLOEXEC, 3)
+                : unsafe open(path, O_WRONLY | O_CREAT | O_CLOEXEC, 0o666)
             guard descriptor >= 0, unsafe fstat(descriptor, &status) == 0 else {
                 throw ValidationError("cannot \(FileSystem.failure("write", path))")
             }
         }
 
         func write(_ bytes: Bytes) throws(ReplicaFailure) {
-            guard status.st_mode & S_IFMT != S_IFREG || ftruncate(descriptor, 0) == 0 else {
+            guard path == "-" || status.st_mode & S_IFMT != S_IFREG || ftruncate(descriptor, 0) == 0
+            else {
                 throw FileSystem.failure("write", path)
             }
             try FileSystem.write(bytes, to: descriptor, path)
@@ -38,6 +42,13 @@ struct SeedFiles {
             (one.st_dev, one.st_ino) == (other.st_dev, other.st_ino)
         {
             throw ValidationError("--report and --history name the same file")
+        }
+        var own = stat()
+        guard unsafe fstat(STDOUT_FILENO, &own) == 0 else { return }
+        // A file that goes to standard output has it for itself.
+        for case let file? in [self.report, self.history]
+        where (file.status.st_dev, file.status.st_ino) == (own.st_dev, own.st_ino) {
+            dup2(STDERR_FILENO, STDOUT_FILENO)
         }
     }
 

@@ -64,10 +64,13 @@ extension Launcher {
             }
             try child.showOutput(upTo: record?.outputBytes, with: show)
             if let record, record.isReady {
-                guard record.hasSavedFlags else {
+                guard record.isConverged else {
+                    let rest: String =
+                        record.hasSavedFlags
+                        ? "a step of its start has failed" : "its flags are not saved"
                     throw CommandError(
-                        "the cluster runs, but its flags are not saved; remove the cause, and run"
-                            + " the same command again")
+                        "the cluster runs, but \(rest); remove the cause, and run the same command"
+                            + " again")
                 }
                 return .started
             }

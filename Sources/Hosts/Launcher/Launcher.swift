@@ -96,6 +96,7 @@ package struct Launcher: Sendable {
     }
 
     private func runUntilStopped(_ launch: Launch, _ manifests: ManifestFolder?) throws {
+        specification.options.restore?.removeCopy()
         launch.host.runtime.lowerOOMScore()
         defer { launch.end() }
         try launch.host.finish(after: Result { try supervise(launch, manifests) })

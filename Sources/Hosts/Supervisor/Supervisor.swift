@@ -365,9 +365,3 @@ package struct Supervisor {
         }
     }
 }
-
-/// A line for the person at the terminal, at once.
-package func say(_ text: String, to descriptor: Int32 = 1) {
-    let line = Bytes((text + "\n").utf8)
-    _ = unsafe Glibc.write(descriptor, line, line.count)
-}

@@ -1,6 +1,7 @@
 import ArgumentParser
 import Host
 import HostFiles
+import Inspection
 import Supervisor
 
 /// Runs a command's work and turns what goes wrong into one line and an exit code; a supervisor
@@ -30,7 +31,7 @@ func hinted(_ message: String) -> String { Hints.current.completed(in: message) 
 
 /// Writes `error: …` to standard error.
 func reportError(_ error: CommandError) {
-    say("error: \(hinted(MissingCluster.explained(error)))", to: 2)
+    say("error: \(hinted(InputPath.named(in: MissingCluster.explained(error))))", to: 2)
 }
 
 /// Writes the error, and returns the exit code to throw in its place.

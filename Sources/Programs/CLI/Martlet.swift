@@ -97,7 +97,9 @@ public struct Martlet: AsyncParsableCommand {
             var command: any ParsableCommand = try invocation.parse()
             if let host = command as? any HostCommand {
                 do {
-                    return try await host.run(configuration(of: host, invocation))
+                    let resolved: HostConfiguration = try configuration(of: host, invocation)
+                    defer { resolved.specification.options.restore?.removeCopy() }
+                    return try await host.run(resolved)
                 } catch let error as CommandError { throw reported(error) }
             }
             try await reportingErrors { try ClusterUse.begin(command) }
@@ -106,6 +108,7 @@ public struct Martlet: AsyncParsableCommand {
             } else {
                 do { try command.run() } catch let error as CommandError { throw reported(error) }
             }
+            try await reportingErrors { try StandardOutput.finish() }
         } catch {
             if let screen: String = invocation.help(for: error) { return say(screen) }
             if let script: String = invocation.completionScript(in: error) { return say(script) }
@@ -123,7 +126,13 @@ public struct Martlet: AsyncParsableCommand {
             let handedOver: HostSpecification? = try HostSpecification.takeHandedOver()
             var host: HostConfiguration = try invocation.configuration(of: command)
             if let handedOver { host.specification = handedOver }
-            for note in host.notes { say("note: \(note)", to: 2) }
+            // A child's flags were checked when its supervisor got them.
+            let idle: [IdleSetting] = SupervisorLink() == nil ? host.idleSettings : []
+            if let first = idle.first(where: \.isRefused) { throw FlagError(first.description) }
+            for note in host.notes + idle.map(\.description) { say("note: \(note)", to: 2) }
+            if let restore: RestoreRequest = host.specification.options.restore {
+                host.specification.options.restore = try InputPath.readable(restore)
+            }
             host.specification.kubernetes.log.apply()
             return host
         } catch let error as FlagError {

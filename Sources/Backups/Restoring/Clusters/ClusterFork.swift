@@ -22,6 +22,8 @@ package struct ClusterFork {
     private let secretsKey: String = SecretKeys.generate()
     private var omitted: [String: Int] = [:]
     private var count: Int = 0
+    /// The number of values that `run` has left out because it could not read them.
+    package private(set) var unreadableCount: Int = 0
 
     /// `path` must be absent or empty. `nodeAnnotation` marks the Nodes that are to be simulated.
     package init(into path: String, nodeAnnotation: String) throws {
@@ -111,6 +113,7 @@ package struct ClusterFork {
             return nil
         }
         guard var json = try? StoredValue(value).decode() else {
+            unreadableCount += 1
             return omit("values that cannot be read, such as Secrets without their key")
         }
         switch ResourceKind.parse(key: key)?.kind {

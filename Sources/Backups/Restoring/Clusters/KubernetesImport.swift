@@ -21,8 +21,9 @@ package struct KubernetesImport {
 
     package init(file: String) { self.file = file }
 
-    /// Returns the lines of a report. After an error, nothing is left at `path`.
-    package func run(into path: String, replicas: Int) throws -> [String] {
+    /// Returns the lines of a report, and the number of objects that could not be read. After an
+    /// error, nothing is left at `path`.
+    package func run(into path: String, replicas: Int) throws -> ([String], unreadable: Int) {
         var place = try NewClusterPlace(path)
         var conversion = UpstreamImport(keys: try readKeys())
         place.finish = { directory in
@@ -43,7 +44,7 @@ package struct KubernetesImport {
                 throw CommandError("nothing is imported: \(error)")
             }
         }
-        return Self.report(conversion, start: start)
+        return (Self.report(conversion, start: start), conversion.unreadableCount)
     }
 
     private func readKeys() throws(CommandError) -> UpstreamKeys? {

@@ -46,9 +46,10 @@ package struct AccessOptions: Codable, Sendable, Equatable {
             }
         }
         do {
+            // The rotation renames the file, which must not be a link to it.
             return try AuditLog(
-                path: auditLogPath, policy: policy, bytesMax: auditLogMegabytesMax << 20,
-                backups: auditLogBackups, log: log)
+                path: Files.resolved(auditLogPath) ?? auditLogPath, policy: policy,
+                bytesMax: auditLogMegabytesMax << 20, backups: auditLogBackups, log: log)
         } catch {
             throw CommandError("--audit-log-path: \(error)")
         }

@@ -1,4 +1,5 @@
 package import Basics
+import Host
 
 /// What `--restore` and its companions ask for.
 package struct RestoreRequest: Codable, Sendable, Equatable {
@@ -21,6 +22,13 @@ package struct RestoreRequest: Codable, Sendable, Equatable {
     package var skipsVolumes: Bool = false
     /// Whether the new cluster runs beside the original, instead of taking its place.
     package var isCopy: Bool = false
+    /// Set if the source is the copy of a pipe, which lies in this folder.
+    package var temporaryFolder: String?
 
     package init(source: String) { self.source = source }
+
+    /// Call it when the restore has ended.
+    package func removeCopy() {
+        if let temporaryFolder { Files.remove(temporaryFolder) }
+    }
 }

@@ -27,6 +27,8 @@ public struct UpstreamImport {
     private var omitted: [[String]: Omission] = [:]
     /// The number of objects that are kept, by resource.
     public private(set) var kept: [String: Int] = [:]
+    /// The number of objects that are left out because they cannot be decrypted or decoded.
+    public private(set) var unreadableCount: Int = 0
     /// The old cluster's IPv4 range of Services, if the keys have shown it.
     public private(set) var serviceRange: IPNetwork?
     public private(set) var hadEncryptedSecrets: Bool = false
@@ -70,10 +72,10 @@ public struct UpstreamImport {
         if let provider: String = UpstreamValue.provider(of: value) {
             if place?.kind == .secret { hadEncryptedSecrets = true }
             guard UpstreamKeys.providers.contains(provider) else {
-                return omit(resource, name, "encrypted by \(provider), which cannot be read")
+                return fail(resource, name, "encrypted by \(provider), which cannot be read")
             }
             guard let keys else {
-                return omit(resource, name, "encrypted; give --encryption-provider-config")
+                return fail(resource, name, "encrypted; give --encryption-provider-config")
             }
             guard let opened = keys.open(value, at: key) else {
                 throw MigrationError(
@@ -81,8 +83,11 @@ public struct UpstreamImport {
             }
             plain = opened
         }
+        var json: JSON
+        do throws(MigrationError) { json = try UpstreamValue.decode(plain) } catch {
+            return fail(resource, name, error.description)
+        }
         do throws(MigrationError) {
-            var json: JSON = try UpstreamValue.decode(plain)
             if let place { json = try adopt(json, as: place.kind, at: key) }
             guard json["metadata"]?.objectValue != nil else { throw MigrationError("no metadata") }
             json.set(nil, at: "metadata", "selfLink")
@@ -139,6 +144,11 @@ public struct UpstreamImport {
         let texts: [String] = words.map { String(decoding: $0, as: UTF8.self) }
         let ranges: [IPNetwork] = texts.filter { $0.contains(".") }.compactMap { IPNetwork($0) }
         serviceRange = ranges.first ?? serviceRange
+    }
+
+    private mutating func fail(_ resource: String, _ name: String, _ reason: String) -> Bytes? {
+        unreadableCount += 1
+        return omit(resource, name, reason)
     }
 
     private mutating func omit(_ resource: String, _ name: String, _ reason: String) -> Bytes? {

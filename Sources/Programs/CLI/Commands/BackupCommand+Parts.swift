@@ -3,6 +3,7 @@ import ClusterSettings
 import Destinations
 import Host
 import HostFiles
+import Inspection
 import RemoteStore
 import Restoring
 import SettingsSync
@@ -35,7 +36,8 @@ struct PartSourceFlags: ParsableArguments {
         else {
             throw CommandError("name the backup, or a folder or remote that holds some")
         }
-        var request = password.request(for: source, identity: backupIdentity)
+        var request = password.request(
+            for: try InputPath.readable(source), identity: backupIdentity)
         request.time = toTime.flatMap { try? MomentArgument.restoreTime($0) }
         return request
     }
@@ -141,7 +143,7 @@ extension BackupCommand {
         private func report(_ event: PartWorkflow.Event) throws {
             switch event {
             case .previewed(let preview):
-                for line in preview.lines { say(ChangeText.printable(line)) }
+                for line in preview.lines { say(ChangeText.printable(InputPath.named(in: line))) }
                 showChanges(preview)
                 if newName == nil { try warnOfMissingTrash(on: Array(preview.answer.nodes.values)) }
             case .changed(let preview):
@@ -208,13 +210,14 @@ extension BackupCommand {
 
         func perform() async throws {
             let name: PartName = try part(claim[0], of: "--claim", isClaim: true)
+            let folder: String = try OutputPath.folder(to)
             let result = try await onThread {
-                try VolumeExtraction.run(name, from: source.request(on: nil), to: to)
+                try VolumeExtraction.run(name, from: source.request(on: nil), to: folder)
             }
             var lines = ["extracted \(name) to \(to) from \(result.origin)"]
             lines += result.warnings.map { "warning: \($0)" }
             lines += result.losses.map { "lost: \($0)" }
-            for line in lines { say(ChangeText.printable(line)) }
+            for line in lines { say(ChangeText.printable(InputPath.named(in: line))) }
             let loss =
                 "the copy is damaged, and lacks what is named as lost; --to-time takes an"
                 + " older one"

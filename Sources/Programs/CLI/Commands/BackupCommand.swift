@@ -8,6 +8,7 @@ import Glibc
 import HTTP
 import Host
 import HostFiles
+import Inspection
 import Isolation
 import RemoteStore
 import Restoring
@@ -63,7 +64,7 @@ struct BackupCommand: ParsableCommand {
                 written but lacks a good copy of a local volume.
                 """)
 
-        @Argument(help: "Output file.", completion: .file()) var file: String
+        @Argument(help: "Output file; - for standard output.", completion: .file()) var file: String
         @Flag(help: "Include the local volumes of all nodes.") var withVolumes: Bool = false
         @Flag(
             inversion: .prefixedNo,
@@ -84,14 +85,18 @@ struct BackupCommand: ParsableCommand {
 
         func perform() async throws {
             if withVolumes { try await SubordinateFiles.enter(for: place.directory) }
+            let output = try OutputPath(file)
+            defer { output.close() }
             let maker = try BackupMaker(place.directory.load())
             let copy: BackupSettings? =
                 remote.request.isEmpty
                 ? nil : try BackupSettings.resolve(remote.request, in: place.directory.load())
-            if Files.isDirectory(file) { throw CommandError("\(file) is a folder") }
-            let (report, aside) = try await save(maker)
-            try? BackupListing.noteSaved(file, in: place.directory.load())
-            print("saved \(report.summary) to \(file)")
+            let (report, aside) = try await save(maker, to: output.file)
+            try await onThread { try output.deliver() }
+            if !output.isStream {
+                try? BackupListing.noteSaved(output.file, in: place.directory.load())
+            }
+            print("saved \(report.summary) to \(output)")
             for line in report.contents?.lines ?? [] { print(line) }
             for skew in report.contents?.skews ?? [] { print("note: \(skew.text)") }
             if let aside {
@@ -103,20 +108,23 @@ struct BackupCommand: ParsableCommand {
                     time: WallTime(milliseconds: report.header.createdMilliseconds),
                     series: maker.series + "-manual", revision: report.header.revision)
                 let sent: BackupRemote = try target.upload(
-                    file, as: name, to: copy.recipients, host: place.directory.path
+                    output.file, as: name, to: copy.recipients, host: place.directory.path
                 ).copy
                 print("copied to \(sent)")
             }
             guard !report.isComplete else { return }
             let examples: [String] = report.contents?.summary.examples ?? []
+            let saved: String = output.isStream ? "the backup" : file
             throw CommandError(
-                "\(file) is saved but incomplete: \(examples.joined(separator: "; "))",
+                "\(saved) is saved but incomplete: \(examples.joined(separator: "; "))",
                 exitCode: 3)
         }
 
         /// Also returns the new name of the earlier file, if that is kept.
-        private func save(_ maker: BackupMaker) async throws -> (BackupReport, aside: String?) {
-            let (file, mode, scratch) = (file, mode, file + ".martlet-scratch")
+        private func save(_ maker: BackupMaker, to file: String) async throws
+            -> (BackupReport, aside: String?)
+        {
+            let (mode, scratch) = (mode, file + ".martlet-scratch")
             // The lock keeps two commands off one file. A killed one may have left files.
             try Files.ensureDirectory(scratch, mode: 0o700)
             let lock = try DirectoryLock(path: scratch + "/lock", holder: "martlet backup save")
@@ -183,7 +191,9 @@ struct BackupCommand: ParsableCommand {
                 with 2.
                 """)
 
-        @Argument(help: "A backup file, a repository, or REPOSITORY#ID.", completion: .file())
+        @Argument(
+            help: "A backup file, a repository, REPOSITORY#ID, or - for standard input.",
+            completion: .file())
         var file: String
         @OptionGroup var password: RepositoryPasswordFlag
         @Option(
@@ -206,17 +216,18 @@ struct BackupCommand: ParsableCommand {
             let places: [String?] = [dataDir, ".martlet", DataDirectory.hostDefault]
             let host: String? = places.compactMap { $0 }.first { DataDirectory($0).hasLayout }
             let clusterID = dataDir.flatMap { try? DataDirectory($0).load().layout }?.clusterID
+            let path: String = try await onThread { try InputPath.readable(file) }
             let request = password.request(
-                for: file, identity: backupIdentity, in: host.map { DataDirectory($0) })
+                for: path, identity: backupIdentity, in: host.map { DataDirectory($0) })
             if let repository = try RepositorySource(request) {
                 let found = try await onThread { try repository.verify(clusterID: clusterID) }
                 for line in found.lines { print(line) }
                 return noteOrigin(isOfCluster: found.isOfCluster)
             }
-            let report: BackupReport = try verifyFile(host: host)
+            let report: BackupReport = try verifyFile(path, host: host)
             let header: BackupFile.Header = report.header
             let verdict: String = report.isComplete ? "in order" : "intact but incomplete"
-            print("\(file) is \(verdict): \(report.summary)")
+            print("\(InputPath.named(in: path)) is \(verdict): \(report.summary)")
             let old: String = "note: release 0.3 made it, which did not list the claims"
             for line in report.contents?.lines ?? [old] { print(line) }
             for skew in report.contents?.skews ?? [] { print("note: \(skew.text)") }
@@ -224,7 +235,12 @@ struct BackupCommand: ParsableCommand {
         }
 
         /// Records the result if the file is a backup of the cluster on this host.
-        private func verifyFile(host: String?) throws -> BackupReport {
+        private func verifyFile(_ file: String, host: String?) throws -> BackupReport {
+            if backupIdentity != nil,
+                !BackupEncryption.isEncrypted(beginning: try Files.read(file, bytesMax: 64))
+            {
+                throw CommandError("--backup-identity: \(file) is not encrypted")
+            }
             func note(_ failure: String?) {
                 guard let host, unsafe access(host, W_OK) == 0, unsafe access(file, R_OK) == 0
                 else { return }

@@ -1,8 +1,8 @@
-import Basics
 import Documents
 import Glibc
 import Host
 import HostFiles
+import Inspection
 import PodRuntime
 import Supervisor
 
@@ -37,7 +37,8 @@ enum ImageArchive {
         unsafe unlink(name)
         let path: String = "/proc/\(getpid())/fd/\(copy)"
         switch source {
-        case .path(let input): try await onThread { try read(input, into: copy, named: name) }
+        case .path(let input):
+            try await onThread { try InputPath.copy(input, to: copy, named: name) }
         case .engine(let program, let image): try await save(image, with: program, to: path)
         }
         guard lseek(copy, 0, SEEK_END) > 0 else { throw CommandError("the archive is empty") }
@@ -67,30 +68,6 @@ enum ImageArchive {
             within: HostProgram.bulkDeadline)
         guard result.status == 0 else {
             throw CommandError("`\(program) save \(image)` failed: \(result.errorText)")
-        }
-    }
-
-    private static func read(_ path: String, into copy: Int32, named name: String) throws {
-        let input: Int32 = path == "-" ? dup(STDIN_FILENO) : unsafe open(path, O_RDONLY | O_CLOEXEC)
-        guard input >= 0 else { throw Files.failure("cannot open", path) }
-        defer { close(input) }
-        guard isatty(input) == 0 else {
-            throw CommandError("\(path) is a terminal; pipe an archive into this command")
-        }
-        var buffer = Bytes(repeating: 0, count: 1 << 20)
-        while true {
-            let count: Int = unsafe Glibc.read(input, &buffer, buffer.count)
-            if count == 0 { return }
-            if count < 0, errno == EINTR { continue }
-            guard count > 0 else { throw Files.failure("cannot read", path) }
-            var rest: ArraySlice<UInt8> = buffer[..<count]
-            while !rest.isEmpty {
-                let written: Int = unsafe rest.withUnsafeBytes {
-                    unsafe write(copy, $0.baseAddress, $0.count)
-                }
-                guard written > 0 else { throw Files.failure("cannot write", name) }
-                rest = rest.dropFirst(written)
-            }
         }
     }
 }

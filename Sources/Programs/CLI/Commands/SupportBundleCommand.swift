@@ -1,5 +1,6 @@
 import ArgumentParser
 import HostFiles
+import Inspection
 import Maintenance
 import RemoteStore
 
@@ -12,10 +13,12 @@ struct SupportBundleCommand: ReportingCommand {
             Secrets, ConfigMaps, pod specs or pod logs. The cluster need not be running.
             """)
 
-    @Argument(help: "Output file.", completion: .file()) var file: String
+    @Argument(help: "Output file; - for standard output.", completion: .file()) var file: String
     @OptionGroup var place: AnyDirectoryFlags
 
     func perform() async throws {
+        let output = try OutputPath(file)
+        defer { output.close() }
         var bundle = try SupportBundle(place.directory.load())
         let certificates: String? = try? CertificateCommand.List.text(place.directory)
         bundle.add("certificates.txt", (certificates ?? "pki cannot be read") + "\n")
@@ -27,7 +30,8 @@ struct SupportBundleCommand: ReportingCommand {
             bundle.add("errors.txt", reason + "\n")
             print("note: the cluster's state is left out: \(reason)")
         }
-        try bundle.save(to: file)
-        print("saved \(file)")
+        try bundle.save(to: output.file)
+        try output.deliver()
+        print("saved \(output.isStream ? "to " : "")\(output)")
     }
 }

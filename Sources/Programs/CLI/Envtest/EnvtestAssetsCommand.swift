@@ -1,6 +1,7 @@
 import ArgumentParser
 import Host
 import HostFiles
+import Inspection
 import Supervisor
 
 /// `martlet envtest-assets`: the folder that `KUBEBUILDER_ASSETS` names.
@@ -23,6 +24,7 @@ struct EnvtestAssetsCommand: ReportingCommand {
     }
 
     func perform() async throws {
+        _ = try OutputPath.folder(folder)
         let (path, program) = (DataDirectory(folder).path, try executablePath())
         let links: [String] = StandIn.allCases.map { "\(path)/\($0.rawValue)" }
         try Files.makeDirectories(path, mode: 0o755)

@@ -26,6 +26,12 @@ struct ChangesCommand: ReportingCommand {
 
     @OptionGroup var connection: APIConnectionOptions
 
+    func validate() throws {
+        if allNamespaces, connection.namespace != nil {
+            throw ValidationError("-n or -A, not both")
+        }
+    }
+
     func perform() async throws {
         let api = try await APIConnection(connection)
         var query: [String: String] = ["limit": String(limit)]

@@ -22,6 +22,15 @@ struct DiffCommand: ReportingCommand {
     @OptionGroup var output: ChangeOutputOptions
     @OptionGroup var connection: APIConnectionOptions
 
+    func validate() throws {
+        if allNamespaces, connection.namespace != nil {
+            throw ValidationError("-n or -A, not both")
+        }
+        if summary, output.showSecrets || !output.format.isText {
+            throw ValidationError("--summary goes with neither --output nor --show-secrets")
+        }
+    }
+
     func perform() async throws {
         let api = try await APIConnection(connection)
         var query: [String: String] = ["showSecrets": String(output.showSecrets)]

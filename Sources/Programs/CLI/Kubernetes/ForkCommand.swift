@@ -1,6 +1,7 @@
 import ArgumentParser
 import Documents
 import HostFiles
+import Inspection
 import Restoring
 import Sandbox
 import Server
@@ -43,24 +44,32 @@ struct ForkCommand: ReportingCommand {
         if password.backupPasswordFile != nil, from == nil {
             throw ValidationError("--backup-password-file needs --from")
         }
-        if from != nil, connection.cluster.name != nil {
-            throw ValidationError("--name does not go with --from")
+        let live: KeyValuePairs<String, String?> = [
+            "name": connection.cluster.name, "kubeconfig": connection.kubeconfig,
+            "context": connection.context, "token": connection.token, "as": connection.asUser,
+            "as-group": connection.asGroup.first,
+        ]
+        if from != nil, let flag: String = live.first(where: { $0.value != nil })?.key {
+            throw ValidationError("--\(flag) does not go with --from")
         }
         if connection.namespace != nil { throw ValidationError("a fork has all namespaces") }
     }
 
     func perform() async throws {
-        var fork = try ClusterFork(into: dataDir, nodeAnnotation: LiveNodes.annotation)
+        var fork = try ClusterFork(
+            into: OutputPath.folder(dataDir), nodeAnnotation: LiveNodes.annotation)
         let live: [ClusterFork.Stored] = from == nil ? try await export() : []
         let lines: [String] = try fork.run { scratch in
             guard let from else { return live }
-            let request = password.request(for: from, identity: backupIdentity)
+            let request = password.request(
+                for: try InputPath.readable(from), identity: backupIdentity)
             return try ClusterFork.objects(in: request, scratch: scratch)
         }
         lines.forEach { say($0) }
         Hints.point(at: DataDirectory(dataDir))
         let command = Hints.current.martlet("up", in: dataDir)
         say("next: \(command) --store-port 3379 --api-port 7443")
+        try requireAllRead(fork.unreadableCount)
     }
 
     private func export() async throws -> [ClusterFork.Stored] {

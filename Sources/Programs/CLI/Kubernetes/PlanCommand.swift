@@ -59,6 +59,7 @@ struct PlanCommand: ReportingCommand {
         if kustomize != nil, !filename.isEmpty || recursive {
             throw ValidationError("-k does not go with -f or -R")
         }
+        if recursive, filename.isEmpty { throw ValidationError("-R needs -f") }
         let hasManifests = !filename.isEmpty || kustomize != nil
         if !hasManifests, drain.isEmpty, lose == nil {
             throw ValidationError("give -f, --drain or --lose, or -k for a kustomization")

@@ -88,6 +88,9 @@ struct UndoCommand: ReportingCommand {
         guard modes > 0 else { return try await listOwnActions(api) }
         var query: [String: String] = try selection(api)
         let path: String = "/martlet/v1/" + (object.isEmpty ? "rewind" : "undo")
+        if change != nil, let namespace: String = connection.namespace {
+            try await requireChange(query, within: namespace, api)
+        }
         query["check"] = String(!noCheck)
         var restarts: [JSON]?
         if dryRun || !yes {
@@ -111,6 +114,23 @@ struct UndoCommand: ReportingCommand {
         output.print(result) { (yes ? lines(result, tense: "") : []) + ["\(count) written"] }
         if yes { warnOfOldServer(result) }
         try await evict(restarts ?? (restart ? result["restarts"]?.elements ?? [] : []), api)
+    }
+
+    /// An action is taken back whole, so `-n` can only confirm where that happens.
+    private func requireChange(
+        _ selection: [String: String], within namespace: String, _ api: APIConnection
+    ) async throws {
+        let query = selection.merging(["dryRun": "true", "check": "false"]) { $1 }
+        let preview: JSON = try await api.call("POST", "/martlet/v1/rewind", query)
+        let homes: [String] = (preview["items"]?.elements ?? []).compactMap {
+            $0["namespace"]?.stringValue
+        }
+        guard let other: String = homes.first(where: { !$0.isEmpty && $0 != namespace }) else {
+            return
+        }
+        throw CommandError(
+            "nothing was undone: the action also changed the namespace"
+                + " \(ChangeText.printable(other)); leave out -n to take back all of it")
     }
 
     /// Only servers that tell intent from state report consequences.

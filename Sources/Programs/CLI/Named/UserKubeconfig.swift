@@ -3,6 +3,7 @@ import Documents
 import Glibc
 import Host
 import HostFiles
+import Inspection
 
 /// The kubeconfig files of the person at the terminal.
 enum UserKubeconfig {
@@ -28,7 +29,7 @@ enum UserKubeconfig {
     static func edit(_ path: String, _ change: (inout KubeconfigEntries) throws -> Void) throws {
         do {
             try Files.makeDirectories(Files.folder(of: path))
-            let target: String = linkEnd(path)
+            let target: String = OutputPath.linkEnd(path)
             var status = stat()
             if unsafe stat(target, &status) == 0, status.st_mode & S_IFMT != S_IFREG {
                 throw CommandError("it is not a regular file")
@@ -46,16 +47,6 @@ enum UserKubeconfig {
         } catch {
             throw CommandError("\(path) is left as it is: \(error)")
         }
-    }
-
-    /// Unlike `Files.resolved`, this also follows a link to a file that does not exist yet.
-    private static func linkEnd(_ path: String) -> String {
-        var end: String = path
-        for _ in 0..<40 {
-            guard let next: String = Files.linkTarget(end) else { break }
-            end = next.startsAtRoot ? next : Files.folder(of: end) + "/" + next
-        }
-        return end
     }
 
     private static func lock(_ path: String) throws(CommandError) {

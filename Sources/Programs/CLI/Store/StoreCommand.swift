@@ -1,6 +1,5 @@
 import ArgumentParser
 import Basics
-import Glibc
 import Host
 import RemoteStore
 import Store
@@ -19,10 +18,7 @@ struct StoreCommand: ParsableCommand {
 }
 
 /// Bytes and a newline on standard output, as they are.
-func printBytes(_ bytes: Bytes) {
-    let line = bytes + [0x0a]
-    _ = unsafe line.withUnsafeBytes { unsafe write(STDOUT_FILENO, $0.baseAddress, $0.count) }
-}
+func printBytes(_ bytes: Bytes) { StandardOutput.write(bytes + [0x0a]) }
 
 struct StoreGet: StoreClientCommand {
     static let configuration = CommandConfiguration(
@@ -36,6 +32,12 @@ struct StoreGet: StoreClientCommand {
     @Option(help: "Revision to read at; 0 is the newest.") var rev: Int64 = 0
     @Option(help: "Maximum number of keys; 0 for no limit.") var limit: Int64 = 0
     @Flag(help: "Read the replica's local state, which may be stale.") var serializable = false
+
+    func validate() throws {
+        if keysOnly, printValueOnly {
+            throw ValidationError("--keys-only or --print-value-only, not both")
+        }
+    }
 
     func perform(on connection: StoreConnection) async throws {
         let store = connection.store
@@ -56,7 +58,10 @@ func keyRange(_ key: String, prefix: Bool) -> KeyRange {
 struct StorePut: StoreClientCommand {
     static let configuration = CommandConfiguration(
         commandName: "put", abstract: "Write a key.",
-        discussion: "With --stdin, reads `KEY VALUE` lines and prints one result per line.")
+        discussion: """
+            With --stdin, reads `KEY VALUE` lines and prints one result per line. It exits with 1 \
+            if any of them has failed.
+            """)
 
     @OptionGroup var connection: StoreConnectionOptions
     @Argument var key: String?
@@ -65,7 +70,7 @@ struct StorePut: StoreClientCommand {
     @Flag(help: "Read lines `KEY VALUE` from standard input.") var stdin = false
 
     func validate() throws {
-        guard stdin != (key != nil && value != nil) else {
+        guard stdin ? key == nil : value != nil else {
             throw ValidationError("give KEY and VALUE, or --stdin")
         }
         guard lease == nil || lease.flatMap({ Int64($0, radix: 16) }) != nil else {
@@ -80,7 +85,9 @@ struct StorePut: StoreClientCommand {
             print("OK")
             return
         }
+        var (lines, written): (Int, Int) = (0, 0)
         while let line = readLine() {
+            lines += 1
             let parts = line.split(separator: " ", maxSplits: 1)
             guard parts.count == 2 else {
                 say("error: a line is KEY VALUE")
@@ -88,11 +95,15 @@ struct StorePut: StoreClientCommand {
             }
             do {
                 try await put(store, Bytes(parts[0].utf8), Bytes(parts[1].utf8))
+                written += 1
                 say("OK")
             } catch let error as StoreError {
                 let isRefusal: Bool = error == .outOfService
                 say("error: \(isRefusal ? await connection.refusals() : error.message)")
             }
+        }
+        guard written == lines else {
+            throw CommandError("\(lines - written) of \(counted(lines, "line")) failed")
         }
     }
 
@@ -136,7 +147,7 @@ struct StoreWatch: StoreClientCommand {
         let store = connection.store
         var request = WatchRequest(keyRange(key, prefix: prefix), startRevision: rev)
         var failures: Int = 0
-        while true {
+        while !StandardOutput.isBroken {
             let began: MonotonicTime = .now()
             do throws(StoreError) { try await follow(&request, store) } catch {
                 // Each third failure takes the channel to the next endpoint.
@@ -149,7 +160,7 @@ struct StoreWatch: StoreClientCommand {
         }
     }
 
-    /// Prints until the stream fails, and leaves in the request where to go on.
+    /// Prints until the stream or the output fails, and leaves in the request where to go on.
     private func follow(_ request: inout WatchRequest, _ store: RemoteStore)
         async throws(StoreError)
     {
@@ -159,7 +170,7 @@ struct StoreWatch: StoreClientCommand {
             request.startRevision = try await store.range(newest).revision + 1
         }
         let watch: any WatchStream = store.watch(request)
-        while true {
+        while !StandardOutput.isBroken {
             let batch: WatchBatch = try await watch.next()
             for event in batch.events {
                 say(event.kind == .put ? "PUT" : "DELETE")

@@ -41,6 +41,12 @@ struct StoreConnectionOptions: ParsableArguments, ClusterFlags {
         if cluster.name != nil, endpoints != nil {
             throw ValidationError("--name does not go with --endpoints")
         }
+        if local.dataDir.given != nil, endpoints != nil {
+            throw ValidationError("--data-dir does not go with --endpoints")
+        }
+        if endpoints?.contains("https://") != true, cacert != nil || cert != nil || key != nil {
+            throw ValidationError("--cacert, --cert and --key need --endpoints with https://")
+        }
     }
 }
 

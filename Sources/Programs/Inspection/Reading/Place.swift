@@ -31,7 +31,7 @@ struct Place {
 
     /// Call it before any keyspace is open: closing a lock file gives up the process's locks on it.
     init(_ path: String) throws {
-        var path = path
+        var path: String = try InputPath.readable(path)
         while path.count > 1, path.hasSuffix("/") { path.removeLast() }
         (self.path, file) = (path, path)
         var status = stat()

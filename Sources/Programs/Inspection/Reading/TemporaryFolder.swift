@@ -56,7 +56,8 @@ enum TemporaryFolder {
         return given.isEmpty ? "/tmp" : given
     }
 
-    private static func make(in base: String) throws -> String {
+    /// A new folder, which the caller removes.
+    static func make(in base: String) throws -> String {
         removeAbandoned(in: base)
         var template = Array((base + "/\(name)XXXXXX").utf8CString)
         let folder = try unsafe template.withUnsafeMutableBufferPointer { buffer in

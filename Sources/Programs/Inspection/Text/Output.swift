@@ -18,7 +18,7 @@ final class Output {
 
     /// The same fact for people and for programs.
     func line(_ text: @autoclosure () -> String, _ json: @autoclosure () -> JSON) {
-        write(isJSON ? json().bytes() : Bytes(text().utf8))
+        write(isJSON ? json().bytes() : Bytes(InputPath.named(in: text()).utf8))
     }
 
     /// Follows the text about a key whose newest change may be lost.
@@ -37,7 +37,7 @@ final class Output {
 
     /// For people only.
     func text(_ line: @autoclosure () -> String) {
-        if !isJSON { write(Bytes(line().utf8)) }
+        if !isJSON { write(Bytes(InputPath.named(in: line()).utf8)) }
     }
 
     /// For people only: what belongs to the line before.
@@ -94,10 +94,14 @@ final class Output {
     }
 
     /// Writes a line to standard error, behind the program's name.
-    static func complain(_ text: String) { say("martlet-dump: " + text, to: STDERR_FILENO) }
+    static func complain(_ text: String) {
+        say("martlet-dump: " + InputPath.named(in: text), to: STDERR_FILENO)
+    }
 
     /// For the cause that ends the command, in the form of Martlet's other errors.
-    static func fail(_ text: String) { say("error: " + text, to: STDERR_FILENO) }
+    static func fail(_ text: String) {
+        say("error: " + InputPath.named(in: text), to: STDERR_FILENO)
+    }
 
     /// `1.2 MiB` and the like.
     static func size(_ bytes: some BinaryInteger) -> String {

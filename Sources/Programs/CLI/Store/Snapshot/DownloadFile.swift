@@ -1,6 +1,7 @@
 import Basics
 import Glibc
 import Host
+import Inspection
 
 /// A file that a snapshot is downloaded into. Its owner closes it.
 struct DownloadFile {
@@ -10,15 +11,12 @@ struct DownloadFile {
     /// Keeps what an earlier download has left there.
     init(_ path: String) throws(CommandError) {
         self.path = path
-        descriptor = unsafe open(path, O_RDWR | O_CREAT | O_CLOEXEC, 0o600)
+        descriptor = unsafe open(path, O_RDWR | O_CREAT | O_NOFOLLOW | O_CLOEXEC, 0o600)
         guard descriptor >= 0 else { throw Files.failure("cannot write", path) }
     }
 
     /// `FILE.part`, which `finish` makes the file that the user has named.
-    init(partOf file: String) throws(CommandError) {
-        if Files.isDirectory(file) { throw CommandError("\(file) is a folder") }
-        try self.init(file + ".part")
-    }
+    init(partOf output: OutputPath) throws(CommandError) { try self.init(output.file + ".part") }
 
     var bytes: UInt64 { UInt64(max(0, lseek(descriptor, 0, SEEK_END))) }
 
@@ -40,9 +38,11 @@ struct DownloadFile {
     }
 
     /// Gives it its final name, in a way that survives a power cut.
-    func finish(as file: String) throws(CommandError) {
+    func finish(as output: OutputPath) throws(CommandError) {
+        let file: String = output.file
         guard fsync(descriptor) == 0 else { throw Files.failure("cannot sync", path) }
         guard unsafe rename(path, file) == 0 else { throw Files.failure("cannot write", file) }
         try Files.syncFolder(of: file)
+        try output.deliver()
     }
 }

@@ -9,6 +9,7 @@ import HTTP
 import Health
 import Host
 import HostFiles
+import Inspection
 
 struct StoreExport: ReportingCommand {
     static let configuration = CommandConfiguration(
@@ -21,20 +22,22 @@ struct StoreExport: ReportingCommand {
             """)
 
     @OptionGroup var connection: StoreConnectionOptions
-    @Argument(help: "Output file.", completion: .file()) var file: String
+    @Argument(help: "Output file; - for standard output.", completion: .file()) var file: String
 
     func perform() async throws {
+        let output = try OutputPath(file)
+        defer { output.close() }
         let connection = try await StoreConnection(connection)
-        let part = try DownloadFile(partOf: file)
+        let part = try DownloadFile(partOf: output)
         defer { part.close() }
         do {
             let done = try await download(connection, into: part)
             do throws(EtcdDatabaseError) { try EtcdDatabase.checkHash(part.path) } catch {
                 throw CommandError("what came is not whole: \(error)")
             }
-            try part.finish(as: file)
-            print("exported revision \(done.revision), \(byteText(done.bytes)) to \(file)")
-            if let source = done.copySource { warnOfCopy(file, from: source) }
+            try part.finish(as: output)
+            print("exported revision \(done.revision), \(byteText(done.bytes)) to \(output)")
+            if let source = done.copySource { warnOfCopy(output.description, from: source) }
         } catch {
             unsafe unlink(part.path)
             throw error

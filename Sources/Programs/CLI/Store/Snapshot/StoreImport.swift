@@ -3,9 +3,18 @@ import Backup
 import EtcdAPI
 import Host
 import HostFiles
+import Inspection
 import Keyspace
 import Restoring
 import Supervisor
+
+/// Throws, with exit code 3, if a new cluster lacks objects because they could not be read.
+func requireAllRead(_ unreadable: Int) throws(CommandError) {
+    guard unreadable > 0 else { return }
+    throw CommandError(
+        "the new cluster lacks \(counted(unreadable, "object")) that could not be decrypted or"
+            + " decoded", exitCode: 3)
+}
 
 struct StoreImport: ParsableCommand {
     static let configuration = CommandConfiguration(
@@ -16,10 +25,12 @@ struct StoreImport: ParsableCommand {
             be absent or empty. Start the cluster with `martlet up --data-dir`.
 
             With --kubernetes, the current objects that kube-apiserver stored are converted for \
-            Martlet's API server instead, and what is left out is listed.
+            Martlet's API server instead, and what is left out is listed. It exits with 3 if \
+            some cannot be decrypted or decoded.
             """)
 
-    @Argument(help: "etcd snapshot file.", completion: .file()) var file: String
+    @Argument(help: "etcd snapshot file; - for standard input.", completion: .file()) var file:
+        String
     @Option(help: "Data directory of the new cluster.", completion: .directory) var dataDir: String
     @Option(help: "Store replicas: 1, 3 or 5.") var replicas = 3
     @Option(help: "Add this to the revision to avoid reuse; implies --mark-compacted.")
@@ -42,26 +53,34 @@ struct StoreImport: ParsableCommand {
     }
 
     func run() throws {
-        if kubernetes { try importObjects() } else { try importFile() }
+        let folder: String = try OutputPath.folder(dataDir)
+        do {
+            let source: String = try InputPath.readable(file)
+            try kubernetes ? importObjects(source, into: folder) : importFile(source, into: folder)
+        } catch {
+            throw CommandError(wrapping: error)
+        }
     }
 
-    private func importObjects() throws {
+    private func importObjects(_ file: String, into folder: String) throws {
         var work = KubernetesImport(file: file)
         work.encryptionConfiguration = encryptionProviderConfig
         work.checksHash = !skipHashCheck
         work.revisionBump = bumpRevision
-        for line in try work.run(into: dataDir, replicas: replicas) { print(line) }
+        let (lines, unreadable): ([String], Int) = try work.run(into: folder, replicas: replicas)
+        for line in lines { print(line) }
         print("next: \(Hints.current.martlet("up", in: dataDir)) --runtime containerd")
+        try requireAllRead(unreadable)
     }
 
-    private func importFile() throws {
+    private func importFile(_ file: String, into folder: String) throws {
         var restore = Restore(source: file, archives: [], goal: .snapshot)
         restore.bumpRevision = bumpRevision
         restore.marksCompacted = markCompacted || bumpRevision > 0
         var saved = SavedStore(restore)
         (saved.isOfEtcd, saved.checksHash) = (true, !skipHashCheck)
         let outcome: SavedStore.Outcome = try saved.lay(
-            in: try NewClusterPlace(dataDir), replicas: replicas, verb: "imported")
+            in: try NewClusterPlace(folder), replicas: replicas, verb: "imported")
         guard let imported = outcome.imported else { preconditionFailure("it was etcd's file") }
         let header: SnapshotHeader = outcome.prepared.header
         let layout: ClusterLayout = try DataDirectory(dataDir).load().layout

@@ -26,6 +26,13 @@ func validateNewStore(replicas: Int?, bumpRevision: Int64) throws {
     }
 }
 
+/// As `InputPath.readable`, with the exit code of a snapshot that cannot be read.
+private func readableSnapshot(_ name: String) throws(CommandError) -> String {
+    do { return try InputPath.readable(name) } catch {
+        throw CommandError("no snapshot can be read: \(error)", exitCode: 2)
+    }
+}
+
 /// Checks a snapshot file; a damaged one is one clear line.
 func snapshotStatus(_ path: String) throws(CommandError) -> SnapshotFile.Status {
     do {
@@ -66,6 +73,7 @@ struct StoreSnapshotStatus: ParsableCommand {
     }
 
     private func read() throws(CommandError) -> Status {
+        let file: String = try readableSnapshot(self.file)
         if let etcd = try DatabaseStatus.read(file) {
             return (etcd.header, UInt64(etcd.hash), etcd.bytes)
         }
@@ -121,14 +129,15 @@ struct StoreSnapshotVerify: ParsableCommand {
     var skipHashCheck: Bool = false
 
     func run() throws {
+        let file: String = try readableSnapshot(self.file)
         if let verdict = try RestoreCheck.verdict(
             on: file, identity: backupIdentity, needsHash: !skipHashCheck)
         {
-            return print(verdict)
+            return print(InputPath.named(in: verdict))
         }
         let status = try snapshotStatus(file)
         print(
-            "\(file) is in order: revision \(status.header.revision),"
+            "\(InputPath.named(in: file)) is in order: revision \(status.header.revision),"
                 + " \(status.header.keys) keys, hash \(hexadecimal(status.hash))")
     }
 }

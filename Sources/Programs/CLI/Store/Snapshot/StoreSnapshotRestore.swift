@@ -7,6 +7,7 @@ import EtcdMember
 import Glibc
 import Host
 import HostFiles
+import Inspection
 import Keyspace
 import Restoring
 import Supervisor
@@ -64,10 +65,21 @@ struct StoreSnapshotRestore: ParsableCommand {
     }
 
     func run() throws {
+        let folder: String = try OutputPath.folder(dataDir)
+        var command: StoreSnapshotRestore = self
+        do {
+            command.file = try InputPath.readable(file)
+            try command.fill(folder)
+        } catch {
+            throw CommandError(wrapping: error)
+        }
+    }
+
+    private func fill(_ folder: String) throws {
         var restore = Restore(source: file, archives: archiveFolders, goal: goal)
         restore.bumpRevision = bumpRevision
         restore.marksCompacted = markCompacted || bumpRevision > 0
-        var place = try NewClusterPlace(dataDir)
+        var place = try NewClusterPlace(folder)
         var saved = SavedStore(restore)
         saved.checksHash = !skipHashCheck
         if !member.arguments.isEmpty {

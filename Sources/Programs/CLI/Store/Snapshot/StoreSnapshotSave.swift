@@ -8,6 +8,7 @@ import HTTP
 import Health
 import Host
 import HostFiles
+import Inspection
 import Keyspace
 
 struct StoreSnapshotSave: ReportingCommand {
@@ -21,24 +22,27 @@ struct StoreSnapshotSave: ReportingCommand {
             """)
 
     @OptionGroup var connection: StoreConnectionOptions
-    @Argument(help: "Output file.", completion: .file()) var file: String
+    @Argument(help: "Output file; - for standard output.", completion: .file()) var file: String
 
     func perform() async throws {
+        let output = try OutputPath(file)
+        defer { output.close() }
         let connection = try await StoreConnection(connection)
-        let part = try DownloadFile(partOf: file)
+        let part = try DownloadFile(partOf: output)
         defer { part.close() }
         do {
             var download = SnapshotDownload(connection, into: part)
             try await download.run()
             let status = try snapshotStatus(part.path)
             SnapshotResumeNote.remove(beside: part.path)
-            try part.finish(as: file)
+            try part.finish(as: output)
             print(
                 "saved revision \(status.header.revision), \(status.header.keys) keys,"
-                    + " \(byteText(status.bytes)) to \(file)")
-            if let source = download.copySource { warnOfCopy(file, from: source) }
+                    + " \(byteText(status.bytes)) to \(output)")
+            if let source = download.copySource { warnOfCopy(output.description, from: source) }
         } catch let error as SnapshotDownload.Interrupted {
-            throw CommandError(error.description)
+            // What came for a pipe is not kept.
+            throw CommandError(output.isStream ? error.reasons : error.description)
         } catch {
             unsafe unlink(part.path)
             SnapshotResumeNote.remove(beside: part.path)
