@@ -37,6 +37,13 @@ def program(path, script):
 class TokenRegistry(http.server.BaseHTTPRequestHandler):
     """Serves one image to whoever has traded the refresh token `plum` for an access token."""
 
+    def handle(self):
+        # Later releases of containerd try TLS first, and go on only after a proper refusal.
+        if self.rfile.peek(1).startswith(b"\x16"):
+            self.wfile.write(b"HTTP/1.0 400 Bad Request\r\n\r\n")
+        else:
+            super().handle()
+
     def answer(self, code, body=b"", **headers):
         self.send_response(code)
         for name, value in {"Content-Length": len(body), **headers}.items():
