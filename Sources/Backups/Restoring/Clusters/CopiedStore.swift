@@ -129,7 +129,6 @@ package struct CopiedStore {
             volume.spec.nodeAffinity.json = NewVolume.affinity(
                 to: Object(kind: .node, json: ["metadata": ["name": .string(host.name)]]))
         }
-        // A node that lacks a volume falls back on this path.
         let folder: String = host == nil ? local.node : "node"
         volume.spec.local.path = "\(directory.path)/\(folder)/storage/\(local.places[1].name)"
         return volume.json

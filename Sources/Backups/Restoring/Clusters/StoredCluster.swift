@@ -158,18 +158,13 @@ package struct StoredCluster {
             (own ?? volume.node) == volume.node
                 && !Files.exists("\(directory.storagePath(volume.node))/\(volume.name)")
         }
-        if let shared = absent.first(where: { Files.exists($0.path) }) {
-            notes.append(
-                "pods will use volumes outside the new data directory, such as \(shared.path);"
-                    + " do not run the old cluster at the same time")
-        }
-        let missing: [String] = absent.filter { !Files.exists($0.path) }.map(\.claim).sorted()
+        let missing: [String] = absent.map(\.claim).sorted()
         if !missing.isEmpty {
             notes.append(
                 "the data of \(counted(missing.count, "local volume")) is missing"
-                    + " (\(missing.prefix(10).joined(separator: ", "))); move the old contents of"
+                    + " (\(missing.prefix(10).joined(separator: ", "))); copy the old contents of"
                     + " \(own == nil ? "node-N" : "node")/storage to the same place in the new"
-                    + " data directory")
+                    + " data directory with `cp -a`")
         }
         return notes
     }
