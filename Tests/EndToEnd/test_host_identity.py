@@ -1,5 +1,6 @@
 """Neither an address on its interface nor its name makes something a host's own."""
 
+import shutil
 import unittest
 
 from cluster import wait_for
@@ -74,7 +75,12 @@ class HostIdentity(unittest.TestCase):
         server.kubectl("delete", "pod", "db")
         old.stop()
         server.run("martlet", "node", "remove", "a1")
-        new = self.lan.add("spare").join("agent", server, "--node-name=a1", *PROCESS).ready()
+        # The volume's stored path still leads to its files, but outside the new data directory.
+        new = self.lan.add("spare")
+        [original] = old.data.glob("**/storage/pvc-*")
+        relative = original.relative_to(old.data)
+        directory = shutil.copytree(original, new.data / relative)
+        new.join("agent", server, "--node-name=a1", "--data-dir=/var/lib/second", *PROCESS).ready()
 
         def names_the_loss():
             done = server.run("martlet", "status", check=False)
@@ -82,8 +88,7 @@ class HostIdentity(unittest.TestCase):
 
         wait_for("status to fail", names_the_loss, seconds=90, every=1)
         self.assertIn("has no data on", server.run("martlet", "why", "pvc/data", check=False).out)
-        [directory] = old.data.glob("**/storage/pvc-*")
-        target = new.data / directory.relative_to(old.data)
+        target = new.data.with_name("second") / relative
         target.parent.mkdir(exist_ok=True)
         directory.rename(target)
         wait_for("the end of the finding", lambda: not names_the_loss(), seconds=90)

@@ -39,8 +39,9 @@ struct LostVolumeReport {
         let folder: StorageFolder = storage.folder
         let missing: [String] = try await storage.host.blocking {
             try used.filter { volume in
-                guard let path: String = try folder.directory(of: volume) else { return false }
-                return try !Files.isPresent(path)
+                let stored: String = CoreV1.PersistentVolume(volume).spec.local.path
+                let path: String = try folder.directory(of: volume) ?? stored
+                return try !path.isEmpty && !Files.isPresent(path)
             }.map(\.uid)
         }
         let now: MonotonicTime = .now()

@@ -13,7 +13,8 @@ struct StorageFolder: Sendable {
     /// The directory of a provisioned volume, if it belongs in this folder. Blocking.
     ///
     /// The path in a spec is immutable, but the data directory can move. A path that ends in
-    /// `storage/NAME` therefore means `NAME` in this folder, unless only the path itself exists.
+    /// `storage/NAME` therefore means `NAME` in this folder. If the path itself still exists
+    /// elsewhere, it belongs to another data directory, and is not this node's to use.
     func directory(of volume: Object) throws(FileError) -> String? {
         let stored: String = CoreV1.PersistentVolume(volume).spec.local.path
         let parts: [Substring] = stored.pathParts
@@ -24,8 +25,7 @@ struct StorageFolder: Sendable {
         {
             return named
         }
-        guard let own else { return nil }
-        return try Files.isPresent(own) || !Files.exists(stored) ? own : nil
+        return own
     }
 
     /// Whether the path names a volume's directory in this folder.
