@@ -8,6 +8,7 @@ import unittest
 
 from api_client import Client
 from cluster import MARTLET, Cluster, run, wait_for
+from test_disk_budget import leave
 
 
 class RetentionTests(unittest.TestCase):
@@ -46,7 +47,7 @@ class RetentionTests(unittest.TestCase):
                 self.assertEqual(saved.exists(), compacts, cluster.flags)
 
     @unittest.skipUnless(os.getuid() == 0, "mounts need root")
-    def test_low_space_shortens_the_history(self):
+    def test_low_space_shortens_only_a_history_that_is_worth_it(self):
         cluster = Cluster(replicas=1, nodes=0, flags=["--store-only", "--history-retention", "7d"])
         os.mkdir(cluster.directory)
         self.addCleanup(cluster.close)
@@ -56,14 +57,20 @@ class RetentionTests(unittest.TestCase):
         cluster.up()
         for number in range(4):
             cluster.etcdctl("put", "key", str(number))
-        cluster.etcdctl("get", "key", "--rev=2")
-        # A quarter is less than the limit of 3/8, and more than what raises the alarm.
-        with open(cluster.directory + "/filler", "wb") as filler:
-            free = shutil.disk_usage(cluster.directory).free
-            os.posix_fallocate(filler.fileno(), 0, free - (100 << 20))
+        # The disk is low from 150 MiB on, and raises the alarm at 50.
+        filler = leave(cluster.directory, 100)
+        wait_for("the decision", lambda: "the history is kept" in cluster.logs())
+        self.assertEqual(cluster.etcdctl("get", "key", "--rev=2").out.split(), ["key", "0"])
+
+        filler.unlink()
+        for _ in range(60):
+            cluster.etcdctl("put", "bulk", input=os.urandom(500_000).hex())
+        leave(cluster.directory, 130)
         wait_for("compaction", lambda: "compacted" in cluster.etcdctl(
-            "get", "key", "--rev=2", check=False).err)
-        self.assertIn("space is low", cluster.logs())
+            "get", "key", "--rev=2", check=False).err, seconds=90)
+        # About 25 of the 60 versions are enough.
+        self.assertEqual(cluster.etcdctl("get", "bulk", "--rev=50", "--keys-only").out.strip(),
+                         "bulk")
 
     @unittest.skipUnless(os.getuid() == 0, "mounts need root")
     def test_a_busy_object_leaves_other_namespaces_their_history(self):

@@ -1,5 +1,4 @@
 import Basics
-package import Disks
 package import Documents
 package import Store
 
@@ -9,7 +8,6 @@ package struct HistoryRetention: Sendable {
     private let periodMilliseconds: Int64
     /// The store's revision at earlier times, oldest first.
     private var checkpoints: [(ageMilliseconds: Int64, revision: Int64)] = []
-    private var previousRevision: Int64 = 0
 
     /// Without a usable `saved` state, the period starts now.
     package init(seconds: UInt64, saved: JSON? = nil) {
@@ -32,11 +30,8 @@ package struct HistoryRetention: Sendable {
     /// The time between calls of `advance`.
     package var tickMilliseconds: Int64 { min(periodMilliseconds / 10, 10_000) }
 
-    /// Returns the revision to compact to, if any. Under pressure each call drops the older half
-    /// of the history, but nothing written since the previous call.
-    package mutating func advance(
-        byMilliseconds elapsed: Int64, _ status: StoreStatus, isUnderPressure: Bool
-    ) -> Int64? {
+    /// Returns the revision to compact to, if any.
+    package mutating func advance(byMilliseconds elapsed: Int64, _ status: StoreStatus) -> Int64? {
         // The store went back to an earlier state, whose revisions will be used again.
         checkpoints.removeAll { $0.revision > status.revision }
         checkpoints = checkpoints.map { ($0.ageMilliseconds.saturatingAdd(elapsed), $0.revision) }
@@ -48,28 +43,6 @@ package struct HistoryRetention: Sendable {
             target = checkpoints[due].revision
             checkpoints.removeFirst(due)
         }
-        if isUnderPressure {
-            let half: Int64 = status.revision - (status.revision - status.compactRevision) / 2
-            target = max(target, min(half, previousRevision))
-        }
-        previousRevision = status.revision
         return target > status.compactRevision ? target : nil
-    }
-
-    /// True well before the replica would raise the space alarm, and while any has raised it.
-    ///
-    /// - Parameter snapshotBytes: the size of the newest snapshot file.
-    package static func isUnderPressure(
-        _ status: StoreStatus, disk: DiskSpace?, snapshotBytes: UInt64 = 0
-    ) -> Bool {
-        if status.writeRefusal == .noSpace { return true }
-        if status.quotaBytes > 0, status.fileBytesInUse > status.quotaBytes / 4 * 3 { return true }
-        guard var disk else { return false }
-        // A snapshot has every version in full, so history alone can make it outgrow the keyspace.
-        if snapshotBytes > status.fileBytesInUse {
-            disk.freeBytes -= min(disk.freeBytes, snapshotBytes)
-        }
-        let reusable = UInt64(clamping: status.fileBytes - status.fileBytesInUse)
-        return SpaceLimits(totalBytes: disk.totalBytes).isTight(disk, reusable: reusable)
     }
 }

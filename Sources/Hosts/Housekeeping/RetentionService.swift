@@ -7,18 +7,23 @@ package import Logging
 import ReplicaCore
 package import Store
 
-/// Applies `HistoryRetention`. Every replica runs it, because each knows only its own disk.
+/// Applies `HistoryRetention` and `EarlyCompaction`. Every replica runs it, because each knows only
+/// its own disk.
 package struct RetentionService: Sendable {
     /// The present period; 0 keeps all history.
     let seconds: @Sendable () -> UInt64
     let store: any Store
     /// The replica's directory.
     let directory: String
+    /// What the replica's keyspace file may grow to.
+    let fileBytesMax: @Sendable () -> Int?
     let log: Logger
 
     package init(
-        seconds: @escaping @Sendable () -> UInt64, store: any Store, directory: String, log: Logger
+        seconds: @escaping @Sendable () -> UInt64, store: any Store, directory: String,
+        fileBytesMax: @escaping @Sendable () -> Int?, log: Logger
     ) {
+        self.fileBytesMax = fileBytesMax
         (self.seconds, self.store, self.directory, self.log) = (seconds, store, directory, log)
     }
 
@@ -43,23 +48,27 @@ package struct RetentionService: Sendable {
             seconds: period, saved: try? JSON.parse(Files.load(path)))
         var last: MonotonicTime = .now()
         var lastSave: MonotonicTime = last
-        var wasUnderPressure: Bool = false
+        var early = EarlyCompaction()
+        var hasDeclined: Bool = false
         var isOver: Bool = false
         while !isOver {
+            var pause: Int64 = retention.tickMilliseconds
             if let status: StoreStatus = try? await store.status(), status.revision > 0 {
                 let now: MonotonicTime = .now()
-                let isUnderPressure: Bool = HistoryRetention.isUnderPressure(
-                    status, disk: try? DiskSpace(at: directory), snapshotBytes: snapshotBytes)
-                if isUnderPressure, !wasUnderPressure {
-                    log.warning("space is low: compacting history before its retention ends")
+                let expired: Int64? = retention.advance(
+                    byMilliseconds: Int64(clamping: now.milliseconds(since: last)), status)
+                last = now
+                let room: StoreRoom = await measureRoom(status)
+                let isDue: Bool = early.observe(room, now: now)
+                if let expired, status.leaderID != 0 {
+                    await compact(to: expired)
+                } else if isDue, status.leaderID != 0 {
+                    await relieve(room, &early, hasDeclined: &hasDeclined)
                 }
-                let target: Int64? = retention.advance(
-                    byMilliseconds: Int64(clamping: now.milliseconds(since: last)), status,
-                    isUnderPressure: isUnderPressure)
-                (last, wasUnderPressure) = (now, isUnderPressure)
-                if let target, status.leaderID != 0 { await compact(to: target) }
+                // Writes may be refused until a compaction, so a shortage is watched closely.
+                if room.isShort { pause = min(pause, 1_000) } else { hasDeclined = false }
             }
-            try? await Task.sleep(for: .milliseconds(retention.tickMilliseconds))
+            try? await Task.sleep(for: .milliseconds(pause))
             isOver = Task.isCancelled || seconds() != period
             if isOver || last.milliseconds(since: lastSave) >= saveMilliseconds {
                 // A failed save only keeps history longer after a restart.
@@ -67,6 +76,42 @@ package struct RetentionService: Sendable {
                 try? await onThread { [path] in try Files.save(path, saved, mode: 0o600) }
                 lastSave = last
             }
+        }
+    }
+
+    private func measureRoom(_ status: StoreStatus) async -> StoreRoom {
+        var room = StoreRoom(status, disk: try? DiskSpace(at: directory))
+        room.snapshotBytes = snapshotBytes
+        room.fileBytesMax = UInt64(clamping: fileBytesMax() ?? .max)
+        guard room.diskShortage != nil else { return room }
+        do {
+            let budget: DiskBudget = try await onThread { [directory] in
+                try HostDisks(directory: HostDisks.directory(ofReplica: directory))
+                    .budget(at: directory)
+            }
+            let capacity = Int64(clamping: budget.space.totalBytes)
+            room.evictionBytes = budget.byteThresholds.map {
+                UInt64(clamping: $0.value(capacity: capacity))
+            }.max()
+        } catch {
+            // A node whose thresholds cannot be read may be evicting now.
+            room.evictionBytes = .max
+        }
+        return room
+    }
+
+    /// Compacts early if that helps. It logs only once in each shortage that it does not.
+    private func relieve(_ room: StoreRoom, _ early: inout EarlyCompaction, hasDeclined: inout Bool)
+        async
+    {
+        let start: MonotonicTime = .now()
+        // A measurement fails if another replica compacts meanwhile. An empty one frees nothing.
+        let cost: HistoryCost? = try? await HistoryCost(of: store, room.status)
+        if let revision = early.target(room, cost ?? HistoryCost(), start: start, now: .now()) {
+            log.warning("space is low: discarding the history before revision \(revision) early")
+            await compact(to: revision)
+        } else if cost != nil, !exchange(&hasDeclined, with: true) {
+            log.warning("space is low, but the history is kept: it would free too little")
         }
     }
 

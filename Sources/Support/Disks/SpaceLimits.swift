@@ -64,7 +64,7 @@ public struct SpaceLimits: Sendable, Hashable {
         space.freeBytes >= bareMin + bareMin / 4 && space.freeBytes + reusable >= enough
     }
 
-    /// Whether history is compacted early: well before the alarm would be due.
+    /// Whether history may be compacted early: well before the alarm would be due.
     public func isTight(_ space: DiskSpace, reusable: UInt64) -> Bool {
         space.freeBytes.saturatingAdd(reusable) < 3 * reserve
     }

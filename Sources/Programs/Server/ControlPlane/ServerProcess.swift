@@ -336,7 +336,8 @@ package struct ServerProcess {
         let (settings, flag) = (plane?.settings, options.kubernetes.historyRetentionSeconds)
         let retention = RetentionService(
             seconds: { settings?.historySeconds ?? flag ?? 0 },
-            store: store, directory: replicaPath, log: log)
+            store: store, directory: replicaPath,
+            fileBytesMax: { running.keyspace?.fileBytesMax }, log: log)
         await withTaskGroup(of: Void.self) { tasks in
             if let plane {
                 tasks.addTask { await plane.runPlugins(group, isOnEtcd: false, until: stop) }
