@@ -61,6 +61,15 @@ struct FindingsTests {
         #expect(names(findings(shop.view)) == [cause])
     }
 
+    @Test(arguments: ["VolumeTrashPressure", "DiskPressure"])
+    func onlyAShortageWithDeletedVolumesAdvisesAPurge(type: String) throws {
+        let shop = try Shop(
+            "node/one status.conditions [{type: Ready, status: 'True'}, "
+                + "{type: \(type), status: 'True'}]")
+        let advises = findings(shop.view).map { $0.nextStep.contains("`martlet volume purge`") }
+        #expect(advises == [type == "VolumeTrashPressure"])
+    }
+
     @Test func onlyFaultsOfTheClusterCountAsSuch() throws {
         let all = try mistakes.flatMap { findings(try Shop($0.edits).view) }
         #expect(

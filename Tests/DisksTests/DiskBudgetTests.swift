@@ -92,7 +92,7 @@ import Testing
         #expect(allows(budget, .backup, 100) && !budget.isShort)
     }
 
-    @Test func theTrashGoesBeforeTheAlarmComes() {
+    @Test func aPurgeIsAdvisedBeforeTheAlarmComes() {
         for total: UInt64 in [64, 1_000, 4_000, 100_000] {
             let reserve = SpaceLimits(totalBytes: total << 20).reserve >> 20
             #expect(server(free: reserve + 1, of: total, []).isShort)
@@ -108,7 +108,7 @@ import Testing
     }
 
     /// Each writer promises a step, and carries it out at some later time.
-    @Test func optionalWritersTogetherCauseNoEvictionAlarmOrEmptiedTrash() {
+    @Test func optionalWritersTogetherCauseNoShortageOrAlarm() {
         var random = SeededRandom(seed: 54)
         var steps = 0
         for _ in 0..<2_000 {

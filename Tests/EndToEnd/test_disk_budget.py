@@ -37,6 +37,13 @@ class DiskBudget(VolumeTools, unittest.TestCase):
         self.assertEqual(len(self.trashed(path)), 1)
         return path
 
+    def martlet(self, *arguments):
+        return run([MARTLET, *arguments, "--data-dir", self.cluster.directory], check=False)
+
+    def advice(self):
+        return self.cluster.kubectl("get", "node", "node-1", "--output=jsonpath={.status"
+                                    ".conditions[?(@.type=='VolumeTrashPressure')].message}").out
+
     def test_backups_and_the_trash_follow_the_users_threshold(self):
         scratch = tempfile.mkdtemp(prefix="martlet-budget-")
         self.addCleanup(os.rmdir, scratch)
@@ -73,13 +80,14 @@ class DiskBudget(VolumeTools, unittest.TestCase):
         wait_for("disk pressure", pressures)
         with tempfile.TemporaryDirectory() as elsewhere:
             self.assertEqual(save(elsewhere).code, 0)
-        self.assertEqual(len(self.trashed(old)), 1)
+        self.assertEqual(self.advice(), "")
         filler.unlink()
 
         leave(storage, 40)
-        wait_for("an empty trash", lambda: not self.trashed(old))
+        wait_for("the advice to purge", self.advice)
+        self.assertEqual(len(self.trashed(old)), 1)
 
-    def test_a_full_disk_costs_only_as_much_of_the_trash_as_it_needs(self):
+    def test_a_full_disk_keeps_the_trash_until_it_is_purged(self):
         scratch = tempfile.mkdtemp(prefix="martlet-budget-")
         self.addCleanup(os.rmdir, scratch)
         self.mount(scratch, 1000)
@@ -90,16 +98,39 @@ class DiskBudget(VolumeTools, unittest.TestCase):
             "--kubelet-arg=housekeeping-interval=100ms"])
         self.addCleanup(cluster.close)
         cluster.up()
-        older = storage / ".trash/1/pvc-older"
-        older.mkdir(parents=True)
-        (older / "bulk").write_bytes(os.urandom(20 << 20))
-        newer = self.trash("newer")
+        large, small = self.trash("large"), self.trash("small")
+        (self.trashed(large)[0] / "bulk").write_bytes(os.urandom(20 << 20))
         leave(storage, 40)
-        message = wait_for("the node's event", lambda: cluster.kubectl(
-            "get", "events", "--all-namespaces", "--output=jsonpath={.items[*].message}",
-            "--field-selector=reason=VolumeTrashReduced").out)
-        self.assertTrue(message.endswith("brought back: pvc-older"), message)
-        self.assertEqual((older.exists(), len(self.trashed(newer))), (False, 1))
+        wait_for("the advice", lambda: "20 MiB in 2 deleted volumes" in self.advice())
+        self.assertRegex(" ".join(self.martlet("status").out.split()), "FAILED.*volume purge")
+
+        refused = self.martlet("volume", "purge", large.name, "pvc-typo")
+        self.assertEqual((refused.code, len(self.trashed(large))), (1, 1), refused)
+        done = self.martlet("volume", "purge", large.name)
+        self.assertEqual(done.code, 0, done)
+        self.assertRegex(done.out, large.name + " +default/large +node-1 +20")
+        self.assertGreater(free(storage), 55 << 20)
+        wait_for("the end of the advice", lambda: not self.advice())
+
+        def undo(claim):
+            return run([MARTLET, "undo", f"pvc/{claim}", "--yes", "--kubeconfig",
+                        cluster.directory + "/kubeconfig"], check=False)
+
+        self.assertIn("no longer in the trash", undo("large").err)
+        self.assertEqual(undo("small").code, 0)
+        self.assertEqual(self.writers("small"), ["small-1", "small-2"])
+
+        # Without a free inode, a deleted volume cannot even be moved to the trash.
+        volume, cramped = self.fill("cramped")
+        disk = os.statvfs(storage)
+        run(["mount", "-o", f"remount,nr_inodes={disk.f_files - disk.f_ffree}", str(storage)])
+        cluster.kubectl("delete", "pvc", "cramped")
+        self.event(volume, f"VolumeFailedDelete: .*martlet volume purge {volume}")
+        self.assertEqual((cramped / "f").read_text(), "cramped-1\n")
+        self.assertEqual(self.martlet("volume", "purge").code, 0)
+        self.gone(volume)
+        self.assertEqual((cramped.exists(), self.trashed(cramped), small.exists()),
+                         (False, [], True))
 
     def test_an_image_that_does_not_fit_is_not_pulled(self):
         require_containerd()

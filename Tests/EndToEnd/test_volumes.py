@@ -131,14 +131,10 @@ class Restarts(VolumeTools, unittest.TestCase):
         wait_for("the trash is empty", lambda: not list(path.parent.glob(".trash/*/*")))
         cluster.stop()
         cluster.directory = shutil.move(cluster.directory, cluster.scratch + "/moved")
-        cluster.flags = ["--kubelet-arg=housekeeping-interval=200ms"]
+        cluster.flags = []
         cluster.up()
         self.assertEqual(self.writers("kept"), ["kept-1", "kept-2"])
         cluster.kubectl("delete", "pod/kept-2", "pvc/kept")
         self.gone(kept)
         path = pathlib.Path(cluster.directory) / "node-1/storage" / kept
         self.assertEqual(len(self.trashed(path)), 1)
-        cluster.stop()
-        cluster.flags.append("--kubelet-arg=eviction-hard=nodefs.available<1Ei")
-        cluster.up()
-        wait_for("disk pressure empties the trash", lambda: not self.trashed(path))

@@ -119,14 +119,13 @@ import Testing
         }
     }
 
-    @Test mutating func `Disk pressure costs the trash, then images, and then a pod`() {
+    @Test mutating func `Disk pressure costs unused images, and then a pod`() {
         add("a", 1, present)
         var usage = NodeUsage(name: "node-1", time: WallTime(seconds: 0))
         usage.fileSystem.bytes = Supply(capacity: 1_000, available: 1)
         var reading = NodeReading(node: usage)
         reading.shortVolumeDirectory = "/storage"
-        #expect(answer(.measured(reading)) == ["emptyTrash"])
-        #expect(answer(.trashEmptied(after: reading)) == ["takeInventory"])
+        #expect(answer(.measured(reading)) == ["takeInventory"])
         #expect(answer(inventory("old")) == ["remove old"])
         #expect(answer(.imageRemoved(failure: nil)).isEmpty)
         answer(.measured(NodeReading(node: usage)))

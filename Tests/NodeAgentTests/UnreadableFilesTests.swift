@@ -96,16 +96,6 @@ final class UnreadableFilesTests {
         #expect(try trash.restore(root + "/v"))
     }
 
-    @Test func `The trash gives up its oldest volumes first`() throws {
-        let trash = VolumeTrash(path: root + "/trash")
-        for path in ["8", "9/b", "9/a", "10/c"] {
-            try Files.makeDirectories("\(root)/trash/\(path)")
-        }
-        #expect(try trash.removeOldest() == ["a", "b"])
-        #expect(try !trash.restore(root + "/a") && trash.restore(root + "/c"))
-        #expect(try trash.removeOldest() == nil)
-    }
-
     @Test func `Usage and fsGroup reach any depth and any name, and follow no link`() throws {
         func python(_ body: String) throws -> String {
             let script = "import os, sys\nos.chdir(sys.argv[1])\n" + body

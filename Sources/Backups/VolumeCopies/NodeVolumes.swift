@@ -47,7 +47,7 @@ package struct NodeVolumes: Sendable {
         let reply = Task { () throws -> Bytes in
             defer { stream.close() }
             var bytes: Bytes = []
-            while bytes.count < 1 << 20, let piece: ByteBuffer = try await stream.read() {
+            while bytes.count < 32 << 20, let piece: ByteBuffer = try await stream.read() {
                 bytes += Bytes(buffer: piece)
             }
             return bytes

@@ -1,3 +1,5 @@
+package import Volumes
+
 /// What an administrator asks of a node about one volume, on a stream through a server.
 /// See docs/internals/formats/staged-volumes.md.
 package enum VolumeCall: String, Sendable {
@@ -11,6 +13,10 @@ package enum VolumeCall: String, Sendable {
     case measureData = "measure-data"
     /// Names all directories of the node, whichever volume the route names.
     case list
+    /// Describes all deleted volumes that the node still keeps, whichever volume the route names.
+    case listDeleted = "list-deleted"
+    /// Removes a deleted volume for good.
+    case purge
     /// The two ends of a move, which speak through a `MirrorLink` and give no `Answer`.
     case send, receive
 
@@ -20,6 +26,7 @@ package enum VolumeCall: String, Sendable {
         package var place: Place?
         package var bytes: UInt64?
         package var names: [String]?
+        package var deleted: [DeletedVolume]?
         /// What the node could not store of a staged archive.
         package var omitted: String?
         var failure: String?

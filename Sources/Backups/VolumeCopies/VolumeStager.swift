@@ -11,9 +11,9 @@ import Objects
 import Resources
 import Streams
 import Supervisor
-import Volumes
+package import Volumes
 
-/// In an agent: answers each `VolumeCall`. It never writes to the directory of a volume.
+/// In an agent: answers each `VolumeCall`. It never changes a volume that exists.
 package final class VolumeStager: Sendable {
     /// A staged directory that nobody asks about for this long goes to the trash.
     private static let keptMilliseconds: UInt64 = 300_000
@@ -57,7 +57,7 @@ package final class VolumeStager: Sendable {
     }
 
     /// Serves the calls on a tunnel, whose server has authorized the client.
-    package func handler(before next: any HTTPHandler) -> any HTTPHandler {
+    package func handler(trash: VolumeReclaimer, before next: any HTTPHandler) -> any HTTPHandler {
         VolumeTransfer.Calls(next: next) { request in
             let route: [String] = request.route
             guard route.count == 4, let call = VolumeCall(rawValue: route[2]),
@@ -67,8 +67,14 @@ package final class VolumeStager: Sendable {
             if call == .send || call == .receive {
                 return try await onThread { self.mirror(call, route[3], stream) }
             }
-            let answer: VolumeCall.Answer
-            do { answer = try await onThread { try self.answer(call, route[3], stream) } } catch {
+            var answer = VolumeCall.Answer()
+            do {
+                switch call {
+                case .listDeleted: answer.deleted = try await trash.deletedVolumes()
+                case .purge: try await trash.purge(route[3])
+                default: answer = try await onThread { try self.answer(call, route[3], stream) }
+                }
+            } catch {
                 answer = VolumeCall.Answer(failure: "\(error)")
             }
             try? await stream.write(ByteBuffer(bytes: JoinCoding.encode(answer)))
@@ -91,7 +97,7 @@ package final class VolumeStager: Sendable {
         case .measureData where try place(of: name) == .placed:
             answer.bytes = try TreeSurvey(folder: storage, name: name).writtenBytes()
         case .list: answer.names = try Files.volumeNames(in: storage)
-        case .discard, .measure, .measureData, .send, .receive: break
+        case .discard, .measure, .measureData, .listDeleted, .purge, .send, .receive: break
         }
         answer.place = try place(of: name)
         return answer
@@ -161,7 +167,6 @@ package final class VolumeStager: Sendable {
         unpacking.withLock { _ = $0.insert(entry) }
         defer { unpacking.withLock { _ = $0.remove(entry) } }
         try Files.makeDirectories(staged.path)
-        // Beyond this budget the node would empty its trash, and the replaced data with it.
         let room = try DiskClaim(.download, in: storage, host: host)
         defer { room.release() }
         return try body(work, "\(staged.path)/\(name)", room)

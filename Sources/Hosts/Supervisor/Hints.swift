@@ -31,7 +31,7 @@ package struct Hints: Sendable {
     /// Those that refuse to follow the current context.
     private static let deletingCommands: [[Substring]] = [
         ["reset"], ["node", "remove"], ["image", "remove"], ["backup", "restore"],
-        ["store", "del"],
+        ["volume", "purge"], ["store", "del"],
         ["store", "compact"], ["store", "recover"], ["store", "member", "remove"],
         ["store", "member", "set"], ["store", "member", "replace"],
     ]

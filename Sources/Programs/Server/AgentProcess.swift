@@ -94,7 +94,8 @@ package struct AgentProcess {
         let stager = VolumeStager(directory, node: node)
         let handler = VolumeTransfer.Sender(
             copier,
-            next: stager.handler(before: CloneGuard.Answer(joined, next: agent.tunnelHandler)))
+            next: stager.handler(
+                trash: agent.trash, before: CloneGuard.Answer(joined, next: agent.tunnelHandler)))
         let hasEndedPods: Bool = await withTaskGroup(of: Void.self) { tasks in
             tasks.addTask { await copier.recover() }
             tasks.addTask { await stager.run() }

@@ -2,9 +2,9 @@ import Basics
 
 /// The rule by which everything on one file system shares its free space. Pure.
 ///
-/// As the disk fills, backups stop, then the archive. Only below that does a node empty its trash
-/// or evict pods, or a replica raise its alarm. Work that a replica cannot do without goes on until
-/// the last bytes, which are for the log and the keyspace.
+/// As the disk fills, backups stop, then the archive. Only below that does a node evict pods, or a
+/// replica raise its alarm. Work that a replica cannot do without goes on until the last bytes,
+/// which are for the log and the keyspace.
 public struct DiskBudget: Sendable, Hashable {
     /// Free space that some work must leave, and what it is kept for.
     public struct Floor: Sendable, Hashable {
@@ -48,8 +48,8 @@ public struct DiskBudget: Sendable, Hashable {
 
     private var limits: SpaceLimits { SpaceLimits(totalBytes: space.totalBytes) }
 
-    /// Whether a node empties its trash: at an eviction threshold, and also before a replica would
-    /// raise its alarm or the disk would be full.
+    /// Whether a node asks for a purge of its trash: at an eviction threshold, and also before a
+    /// replica would raise its alarm or the disk would be full.
     public var isShort: Bool {
         nodeFloors.contains { space.freeBytes < $0.bytes } || space.freeFiles < fileFloor
     }
@@ -118,7 +118,7 @@ public struct DiskBudget: Sendable, Hashable {
         }
     }
 
-    /// The levels at which a node begins to delete things.
+    /// The levels at which a node reports a shortage.
     private var nodeFloors: [Floor] {
         guard space.totalBytes > 0 else { return [] }
         var floors: [Floor] = byteThresholds.map {
@@ -127,7 +127,8 @@ public struct DiskBudget: Sendable, Hashable {
         if holdsTrash {
             let reserve: UInt64 = limits.reserve
             let bytes: UInt64 = holdsReplica ? reserve + reserve / 4 : limits.lastBytes
-            floors.append(Floor(bytes: bytes, purpose: "the volume trash would be emptied"))
+            floors.append(
+                Floor(bytes: bytes, purpose: holdsReplica ? "kept for the store" : "kept free"))
         }
         return floors
     }

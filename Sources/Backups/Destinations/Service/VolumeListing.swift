@@ -11,7 +11,7 @@ import KubernetesClient
 import Objects
 import Views
 import VolumeCopies
-import Volumes
+package import Volumes
 
 /// The local volumes of a running cluster, and its claims that have none.
 package struct VolumeListing: Sendable {
@@ -40,6 +40,8 @@ package struct VolumeListing: Sendable {
     private let nodes: Set<String>
     /// The Ready nodes that keep local volumes.
     private let keepers: [String]
+    /// Those that would keep some, but are not Ready.
+    private let absent: [String]
     /// The directories that any PersistentVolume may lead to.
     private let named: Set<String>
     private let schedulable: Set<String>
@@ -57,11 +59,15 @@ package struct VolumeListing: Sendable {
         nodes = Set(listed.map(\.metadata.name))
         schedulable = Set(
             listed.filter { !$0.spec.unschedulable && $0.spec.taints.isEmpty }.map(\.metadata.name))
-        keepers = listed.filter { node in
+        let real: [CoreV1.Node] = listed.filter { node in
             node.metadata.annotations[LocalStorage.pathAnnotation] != nil
                 && !node.status.nodeInfo.containerRuntimeVersion.hasPrefix("simulated:")
-                && node.status.conditions.contains { $0.type == "Ready" && $0.status == "True" }
+        }
+        let ready: [String] = real.filter { node in
+            node.status.conditions.contains { $0.type == "Ready" && $0.status == "True" }
         }.map(\.metadata.name)
+        keepers = ready
+        absent = real.map(\.metadata.name).filter { !ready.contains($0) }
         let all = try await list("persistentvolumes")
         claims = try await list("persistentvolumeclaims")
         uncopied = ClaimInventory(claims: claims, volumes: all).uncopied
@@ -134,6 +140,25 @@ package struct VolumeListing: Sendable {
             }
         }
         return (rows, problems.values.sorted())
+    }
+
+    /// Asks each node for the deleted volumes that it keeps. `problems` name the nodes that did not
+    /// tell. Blocks.
+    package func deleted() -> (volumes: [(node: String, volume: DeletedVolume)], problems: [String])
+    {
+        var found: [(node: String, volume: DeletedVolume)] = []
+        var problems: [String] = absent.map { "node \($0) is not Ready" }
+        for node in keepers {
+            do {
+                let answer: VolumeCall.Answer = try NodeVolumes(directory: directory).call(
+                    .listDeleted, VolumePlace(node: node, name: "all"))
+                found += (answer.deleted ?? []).map { (node: node, volume: $0) }
+            } catch {
+                let isOld: Bool = error is NodeVolumes.RejectedCall
+                problems.append(isOld ? "node \(node) needs an upgrade" : "\(error)")
+            }
+        }
+        return (found, problems)
     }
 
     /// Those without a local volume.

@@ -73,8 +73,8 @@ extension HostSetting {
         ).of(.sharedForServers),
         HostSetting(
             "volume-trash-retention", \.kubernetes.volumeTrashSeconds, retentionTime,
-            "How long a node keeps the data of a deleted local volume for undo, unless its disk"
-                + " fills; 0 removes it at once. (default: as --history-retention)"
+            "How long a node keeps the data of a deleted local volume for undo;"
+                + " 0 removes it at once. (default: as --history-retention)"
         ).of(.sharedForNodes).needs(.kubernetes),
     ]
 

@@ -21,11 +21,16 @@ extension Examination {
                 let isPressure = condition.type.hasSuffix("Pressure")
                 guard isPressure || condition.type == "NetworkUnavailable" else { continue }
                 let advice = isPressure ? "free some on its host" : "check its network plugin"
+                let next: String =
+                    condition.type == "VolumeTrashPressure"
+                    ? "free space on its host, or run `martlet volume purge` if nobody needs the"
+                        + " deleted volumes back"
+                    : "see what it lacks with \(id.kubectl("describe")), and \(advice)"
                 report(
                     Finding(
                         isPressure ? "NodePressure" : condition.type, id, "has \(condition.type)",
                         detail: condition.type, evidence: [condition.message],
-                        next: "see what it lacks with \(id.kubectl("describe")), and \(advice)",
+                        next: next,
                         fault: .cluster))
             }
         }

@@ -14,16 +14,20 @@ final class DirectoryReport: Sendable {
     private let storage: LocalStorage
     /// What the Node is known to have.
     private let published: Locked<Set<String>?> = Locked(nil)
+    /// The names that are about to be purged, and no longer count as being in the trash.
+    let withdrawn: Locked<Set<String>> = Locked([])
 
     init(_ storage: LocalStorage) { self.storage = storage }
 
     /// Writes the Node if the directories have changed, leaving out the `doomed` trash folders.
     func publish(without doomed: Set<Int64> = []) async throws {
         let folder: StorageFolder = storage.folder
+        let purged: Set<String> = withdrawn.withLock { $0 }
         let names: Set<String> = try await storage.host.blocking {
             // A directory that moves meanwhile, in either direction, is seen at least once.
             let all: [String] =
-                try Files.entriesIfPresent(folder.path) + folder.trash.names(without: doomed)
+                try Files.entriesIfPresent(folder.path)
+                + folder.trash.names(without: doomed).filter { !purged.contains($0) }
                 + Files.entriesIfPresent(folder.path)
             return Set(all.filter { !$0.hasPrefix(".") })
         }

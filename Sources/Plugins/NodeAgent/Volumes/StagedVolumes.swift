@@ -24,6 +24,7 @@ package struct StagedVolumes: Sendable {
 
     /// Moves a directory to the trash, where a volume that comes late still finds it.
     package func abandon(_ name: String, at seconds: Int64) throws(FileError) {
-        _ = try storage.trash.add("\(path)/\(name)", at: seconds, isCopy: true)
+        // It is a copy of data that exists elsewhere.
+        try storage.trash.add("\(path)/\(name)", at: seconds, isExpendable: true)
     }
 }

@@ -12,12 +12,12 @@ import Store
 import Views
 
 /// Moves the directories of released volumes to the trash, brings back those of volumes that
-/// exist again, and empties the trash.
+/// exist again, and removes those whose retention has ended. A full disk removes none of them.
 package final class VolumeReclaimer: Sendable {
     /// Records a warning event about a volume.
     package typealias Warn = @Sendable (_ volume: Object, _ message: String) -> Void
 
-    private struct Known: Sendable {
+    struct Known: Sendable {
         /// The volumes that are provisioned on this node or name a directory, by name.
         var volumes: [String: Object] = [:]
         /// Counts the changes; 0 until the volumes are known.
@@ -31,15 +31,20 @@ package final class VolumeReclaimer: Sendable {
 
     private static let retryMilliseconds: UInt64 = 5_000
 
-    private let storage: LocalStorage
-    private let report: DirectoryReport
+    let storage: LocalStorage
+    let report: DirectoryReport
     private let retention: Watched<Retention>
-    private let log: Logger
-    private let known: Watched<Known> = Watched(Known())
+    let log: Logger
+    let known: Watched<Known> = Watched(Known())
     /// Whether the last sweep took out of the trash all that belongs to a volume again.
     private let isSwept: Watched<Bool> = Watched(false)
-    private let emptyings: Watched<Int> = Watched(0)
     private let reportedStuck: Locked<Set<String>> = Locked([])
+    /// Held while directories are removed, so that none that is on its way out looks stuck.
+    let removing: Locked<Void> = Locked(())
+    /// Whether the volumes' disk is short of space.
+    let isShort: Watched<Bool> = Watched(false)
+    /// By path. Nothing writes to a deleted volume, so each is walked only once.
+    let sizes: Locked<[String: UInt64]> = Locked([:])
 
     package init(_ storage: LocalStorage, retentionSeconds: UInt64, log: Logger) {
         self.storage = storage
@@ -57,37 +62,14 @@ package final class VolumeReclaimer: Sendable {
     }
 
     /// Runs until the task is cancelled.
-    package func run(warn: @escaping Warn) async {
+    package func run(warn: @escaping Warn, advise: @escaping Advise) async {
         await withDiscardingTaskGroup { group in
             group.addTask { await self.follow() }
             group.addTask { await self.sweepAfterChanges(warn) }
             group.addTask { await self.expire() }
-            group.addTask { await self.reportEmptyings() }
+            group.addTask { await self.reportShortages(advise) }
             group.addTask { await self.reportLosses() }
         }
-    }
-
-    /// Removes directories from the trash, the oldest first, for as long as `isShort` says that
-    /// the disk is short of space. Returns their names.
-    package func makeRoom(while isShort: () async -> Bool) async -> [String] {
-        let trash: VolumeTrash = storage.folder.trash
-        var removed: [String] = []
-        // What an interrupted removal has left goes first. This also reports a broken trash.
-        await purge { _ in false }
-        while await isShort() {
-            let oldest = try? await storage.host.blocking { try trash.removeOldest() }
-            guard let names: [String] = oldest else { break }
-            removed += names
-            noteEarlyRemoval(of: names)
-        }
-        return removed
-    }
-
-    private func noteEarlyRemoval(of names: [String]) {
-        guard !names.isEmpty else { return }
-        log.warning(
-            "the disk is nearly full, so the deleted volumes \(names) leave the trash early")
-        emptyings.update { $0 += 1 }
     }
 
     private func follow() async {
@@ -148,7 +130,7 @@ package final class VolumeReclaimer: Sendable {
     }
 
     /// Takes the volumes' directories out of the trash, and returns where they are.
-    private func keep(_ volumes: [Object]) async throws(RuntimeError) -> Set<String> {
+    func keep(_ volumes: [Object]) async throws(RuntimeError) -> Set<String> {
         try await storage.host.blocking { [storage] in
             Set(
                 try volumes.compactMap {
@@ -157,7 +139,7 @@ package final class VolumeReclaimer: Sendable {
         }
     }
 
-    private func isReclaimable(_ object: Object) -> Bool {
+    func isReclaimable(_ object: Object) -> Bool {
         let volume = CoreV1.PersistentVolume(object)
         return LocalStorage.provisionedNode(object) == storage.nodeName
             && volume.status.phase == "Released"
@@ -179,7 +161,17 @@ package final class VolumeReclaimer: Sendable {
                 if let resolved = try Files.resolvedIfPresent(path), kept.contains(resolved) {
                     return "belongs to another volume"
                 }
-                noteEarlyRemoval(of: try folder.trash.add(path, at: WallTime.now().seconds))
+                do throws(FileError) {
+                    try folder.trash.add(
+                        path, at: WallTime.now().seconds, claim: Self.claim(of: volume),
+                        isExpendable: retention.value == Retention(seconds: 0))
+                } catch {
+                    guard error.code.meansNoRoom else { throw error }
+                    throw RuntimeError(
+                        "Error",
+                        "The disk has no room to move the volume to the trash; free some, or run "
+                            + "`martlet volume purge \(path.pathParts.last ?? "")`")
+                }
                 return nil
             }
             if let reason { warn(volume, "The volume's directory \(reason); the data is kept") }
@@ -206,7 +198,7 @@ package final class VolumeReclaimer: Sendable {
             do {
                 let due: Set<Int64> = try await due(&ages, after: elapsed, current)
                 try await report.publish(without: due)
-                await purge { due.contains($0) }
+                await remove(due)
                 hasFailed = false
             } catch {
                 if !hasFailed, !Task.isCancelled { log.info("the volume trash waits: \(error)") }
@@ -250,17 +242,6 @@ package final class VolumeReclaimer: Sendable {
         return due
     }
 
-    /// A full disk cannot wait for a server. If this fails, `expire` tries again.
-    private func reportEmptyings() async {
-        var seen: Int = 0
-        while true {
-            await emptyings.wait { [seen] in $0 != seen }
-            guard !Task.isCancelled else { return }
-            seen = emptyings.value
-            try? await report.publish()
-        }
-    }
-
     private func reportLosses() async {
         var losses = LostVolumeReport(storage)
         // A node without volumes has nothing to report, and costs the servers no request.
@@ -275,18 +256,20 @@ package final class VolumeReclaimer: Sendable {
         }
     }
 
-    private func purge(where isDue: @escaping @Sendable (Int64) -> Bool) async {
+    private func remove(_ folders: Set<Int64>) async {
         let trash: VolumeTrash = storage.folder.trash
-        let result: (wasDue: Bool, stuck: [String])
+        let stuck: [String]
         do {
-            result = try await storage.host.blocking { try trash.purge(where: isDue) }
+            stuck = try await storage.host.blocking { [self] in
+                try removing.withLock { _ in try trash.purge { folders.contains($0) } }
+            }
         } catch {
             if !Task.isCancelled, reportedStuck.withLock({ $0.insert(error.message).inserted }) {
                 log.warning("cannot empty the volume trash: \(error.message)")
             }
             return
         }
-        for path in result.stuck where reportedStuck.withLock({ $0.insert(path).inserted }) {
+        for path in stuck where reportedStuck.withLock({ $0.insert(path).inserted }) {
             log.warning("cannot remove \(path); is a file in it immutable or a mount point?")
         }
     }

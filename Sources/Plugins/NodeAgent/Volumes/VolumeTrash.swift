@@ -26,41 +26,45 @@ package struct VolumeTrash: Sendable {
         return names
     }
 
-    /// Moves a directory in. On a disk that has no room even for that, older directories give way,
-    /// and last of all this one. A copy of data that exists elsewhere displaces none.
-    /// Returns the names of those that are gone for good.
-    func add(_ directory: String, at seconds: Int64, isCopy: Bool = false) throws(FileError)
-        -> [String]
-    {
-        guard try Files.isPresent(directory), let name = directory.pathParts.last else { return [] }
-        var removed: [String] = []
-        while true {
-            do {
-                try Files.makeDirectories("\(path)/\(seconds)")
-                try Files.rename(directory, to: "\(path)/\(seconds)/\(name)")
-            } catch {
-                guard error.code == ENOSPC || error.code == EDQUOT else { throw error }
-                if !isCopy, let older: [String] = try removeOldest() {
-                    removed += older
-                    continue
-                }
-                Files.remove(directory)
-                if Files.exists(directory) { throw error }
-                removed.append(String(name))
-            }
-            try Files.sync(directory: Files.folder(of: directory))
-            return removed
+    /// Moves a directory in, with a note of the `claim` that it belonged to. If the disk has no
+    /// room even for that, the call fails and the directory stays, unless it `isExpendable`.
+    package func add(
+        _ directory: String, at seconds: Int64, claim: String? = nil, isExpendable: Bool
+    ) throws(FileError) {
+        guard try Files.isPresent(directory), let name = directory.pathParts.last else { return }
+        let entry: String = "\(path)/\(seconds)/\(name)"
+        do {
+            try Files.makeDirectories("\(path)/\(seconds)")
+            try Files.rename(directory, to: entry)
+            // The note only helps people to recognize the volume, so it may be missing.
+            if let claim { try? Files.write(Bytes(claim.utf8), to: Self.note(of: entry)) }
+        } catch {
+            guard isExpendable, error.code.meansNoRoom else { throw error }
+            Files.remove(directory)
+            if Files.exists(directory) { throw error }
         }
+        try Files.sync(directory: Files.folder(of: directory))
     }
 
-    /// Removes the oldest directories that can be removed, which are those of one second, and
-    /// returns their names. Nil if there are none.
-    package func removeOldest() throws(FileError) -> [String]? {
+    /// The path and the time of every directory, oldest first.
+    func entries() throws(FileError) -> [(path: String, seconds: Int64)] {
+        var found: [(path: String, seconds: Int64)] = []
         for time in try times() {
             let names: [String] = try Files.entriesIfPresent("\(path)/\(time)")
-            if try purge(where: { $0 == time }).wasDue, !names.isEmpty { return names.sorted() }
+            found += names.filter { !$0.hasPrefix(".") }.sorted().map {
+                (path: "\(path)/\(time)/\($0)", seconds: time)
+            }
         }
-        return nil
+        return found
+    }
+
+    /// The `NAMESPACE/NAME` of the claim that an entry belonged to, if that was noted.
+    static func claim(of entry: String) -> String? {
+        try? Files.readTextIfPresent(note(of: entry))
+    }
+
+    private static func note(of entry: String) -> String {
+        "\(Files.folder(of: entry))/.\(entry.pathParts.last ?? "")"
     }
 
     /// Moves the newest directory of that name back. False if there is none, or the `TrashVeto`
@@ -81,25 +85,25 @@ package struct VolumeTrash: Sendable {
     }
 
     /// Removes the folders that are due, and what an earlier call left.
-    /// Returns whether anything was due, and the paths that could not be removed.
-    package func purge(where isDue: (Int64) -> Bool) throws(FileError) -> (
-        wasDue: Bool, stuck: [String]
-    ) {
+    /// Returns the paths that could not be removed.
+    package func purge(where isDue: (Int64) -> Bool) throws(FileError) -> [String] {
+        let left: [String] = try Files.entriesIfPresent(doomed).map { doomed + "/" + $0 }
+        for directory in left { Files.remove(directory) }
         let due: [Int64] = try times().filter(isDue)
-        var stuck: [String] = []
-        for time in due {
-            let folder: String = "\(path)/\(time)"
-            do {
-                try Files.makeDirectories(doomed)
-                try Files.rename(folder, to: "\(doomed)/\(time)-\(UInt32.random(in: 0...(.max)))")
-            } catch {
-                // A full disk may have no room for another directory.
-                Files.remove(folder)
-                if Files.exists(folder) { stuck.append(folder) }
-            }
+        return left.filter(Files.exists) + due.compactMap { destroy("\(path)/\($0)") }
+    }
+
+    /// Removes a directory for good. Returns the path of what is left of it, if anything is.
+    func destroy(_ directory: String) -> String? {
+        var place: String = "\(doomed)/\(UInt64.random(in: .min ... .max))"
+        do {
+            try Files.makeDirectories(doomed)
+            try Files.rename(directory, to: place)
+        } catch {
+            // A full disk may have no room for another directory.
+            place = directory
         }
-        let wasDue: Bool = due.count > stuck.count
-        for name in try Files.entriesIfPresent(doomed) { Files.remove(doomed + "/" + name) }
-        return (wasDue, try stuck + Files.entriesIfPresent(doomed).map { doomed + "/" + $0 })
+        Files.remove(place)
+        return Files.exists(place) ? place : nil
     }
 }

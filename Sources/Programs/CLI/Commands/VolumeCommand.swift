@@ -11,7 +11,7 @@ import Supervisor
 struct VolumeCommand: ParsableCommand {
     static let configuration = CommandConfiguration(
         commandName: "volume", abstract: "Manage the local volumes of all nodes.",
-        subcommands: [List.self, Move.self])
+        subcommands: [List.self, Move.self, Purge.self])
 
     struct Move: AsyncParsableCommand {
         static let configuration = CommandConfiguration(

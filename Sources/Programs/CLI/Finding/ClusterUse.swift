@@ -16,7 +16,7 @@ package enum ClusterUse {
         case let part as BackupCommand.RestorePart: self = part.dryRun ? .reads : .deletesData
         case is ResetCommand, is NodeCommand.Remove, is ImageCommand.Remove, is StoreDelete,
             is StoreCompact, is StoreRecover, is StoreMemberRemove, is StoreMemberSet,
-            is StoreMemberReplace:
+            is StoreMemberReplace, is VolumeCommand.Purge:
             self = .deletesData
         case is ConfigCommand.SetValue, is ConfigCommand.Unset, is ConfigCommand.Undo,
             is AccessCommand.Grant, is AccessCommand.Revoke,

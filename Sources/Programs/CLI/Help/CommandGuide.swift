@@ -113,6 +113,7 @@ package struct CommandGuide: Sendable {
         "volume": .init("list"),
         "volume list": .init(""),
         "volume move": .init("default/notes --to node-2"),
+        "volume purge": .init("--name demo"),
     ]
 
     private static let store: Rows = [

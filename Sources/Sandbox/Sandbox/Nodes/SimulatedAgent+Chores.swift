@@ -56,7 +56,6 @@ extension SimulatedAgent {
         case .removeImage(let id):
             machine.images[id] = nil
             return .imageRemoved(failure: nil)
-        case .emptyTrash: return .trashEmptied(after: NodeReading(node: usage(of: [], machine)))
         case .measurePods(let pods, let withDisks):
             return .podsMeasured(usage(of: pods.filter { withDisks || runs($0.uid) }, machine))
         case .measureStorage(let pods): return .storageMeasured(usage(of: pods, machine).pods)

@@ -16,8 +16,6 @@ package enum Chore: Sendable {
     case removeContainers([RuntimeContainer])
     /// `imageRemoved`.
     case removeImage(id: String)
-    /// `trashEmptied`. It takes the oldest volumes first, and stops when the shortage has ended.
-    case emptyTrash
     /// `podsMeasured`. Without disks, it leaves out the pods in which nothing runs.
     case measurePods([Object], withDisks: Bool)
     /// `storageMeasured`.
@@ -36,7 +34,6 @@ package enum NodeReport: Sendable {
     case imageRemoved(failure: String?)
     /// Comes unasked, once in each housekeeping interval.
     case measured(NodeReading)
-    case trashEmptied(after: NodeReading?, removed: [String] = [])
     /// The node's own figures were taken after those of its pods.
     case podsMeasured(NodeUsage?)
     case storageMeasured([PodUsage])
@@ -67,7 +64,6 @@ extension NodeCore {
         case .containersRemoved: continueSweep()
         case .imageRemoved(let failure): imageRemoved(failure: failure)
         case .measured(let reading): measured(reading)
-        case .trashEmptied(let reading, let removed): trashEmptied(reading, removed: removed)
         case .podsMeasured(let usage): evictForPressure(usage)
         case .storageMeasured(let usages): enforceStorageLimits(usages)
         case .tokenIssued(let time): tokenIssued(at: time)

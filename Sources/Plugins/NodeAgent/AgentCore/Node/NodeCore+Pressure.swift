@@ -17,12 +17,11 @@ struct Pressure: Sendable {
     var relief: Relief = .idle
     /// As last measured.
     var imageDisk: Supply = Supply()
-    var isEmptyingTrash: Bool = false
     var isMeasuringStorage: Bool = false
     var areVolumesShort: Bool = false
 }
 
-/// A shortage costs the trash first, then other garbage, and then one pod at a time.
+/// A shortage costs dead containers and unused images first, and then one pod at a time.
 extension NodeCore {
     /// The pods that hold something which an eviction could free, by uid.
     var activePods: [Object] {
@@ -36,21 +35,7 @@ extension NodeCore {
             pressure.isMeasuringStorage = !limited.isEmpty
             if !limited.isEmpty { effects.append(.chore(.measureStorage(limited))) }
         }
-        guard reading.shortVolumeDirectory != nil else { return judge(reading) }
-        // A shortage that the trash can end sets no condition.
-        if !exchange(&pressure.isEmptyingTrash, with: true) { effects.append(.chore(.emptyTrash)) }
-    }
-
-    mutating func trashEmptied(_ reading: NodeReading?, removed: [String]) {
-        pressure.isEmptyingTrash = false
-        if !removed.isEmpty {
-            let more: String = removed.count > 10 ? " and \(removed.count - 10) more" : ""
-            warnAboutNode(
-                "VolumeTrashReduced",
-                "The disk is nearly full, so these deleted volumes can no longer be brought back: "
-                    + removed.prefix(10).joined(separator: ", ") + more)
-        }
-        if let reading { judge(reading) }
+        judge(reading)
     }
 
     private mutating func judge(_ reading: NodeReading) {

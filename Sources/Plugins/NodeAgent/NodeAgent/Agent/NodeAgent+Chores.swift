@@ -1,7 +1,6 @@
 import AgentCore
 import PodRuntime
 import Resources
-import Volumes
 
 extension NodeAgent {
     /// Returns the chore's answer, if it has one. `isCancelled` ends a lookup or a pull.
@@ -27,11 +26,6 @@ extension NodeAgent {
             for container in dead { await runtime.removeContainer(container.id) }
             return .containersRemoved
         case .removeImage(let id): return .imageRemoved(failure: await removeImage(id))
-        case .emptyTrash:
-            let removed: [String] = await reclaimer.makeRoom {
-                await logging { try await disks.read() }?.shortVolumeDirectory != nil
-            }
-            return .trashEmptied(after: await logging { try await disks.read() }, removed: removed)
         case .measurePods(let pods, let withDisks):
             let usage: NodeUsage? = await logging {
                 let usages: [PodUsage] = try await measure(pods, withDisks: withDisks)

@@ -17,7 +17,7 @@ struct PullGuard: Sendable {
     let runtime: any ContainerRuntime
     let log: Logger
 
-    /// Runs `pull`, and cancels it before it causes an eviction, an alarm or an emptied trash. It
+    /// Runs `pull`, and cancels it before it causes an eviction or an alarm. It
     /// then throws `PullFailure.noRoom`, as it does if the disk fills up between two looks.
     func run(_ pull: @escaping @Sendable () async throws -> RuntimeImage) async throws
         -> RuntimeImage

@@ -5,7 +5,8 @@ import Objects
 import PodRuntime
 import Reconciling
 import Resources
-import Volumes
+import Views
+package import Volumes
 
 extension NodeAgent {
     /// Calls `step` once in each housekeeping interval, until the task is cancelled.
@@ -32,9 +33,18 @@ extension NodeAgent {
         return currentPods.filter { !released.contains($0.uid) }
     }
 
+    /// Lists and purges the node's deleted volumes.
+    package var trash: VolumeReclaimer { reclaimer }
+
     func reclaimVolumes() async {
         await reclaimer.run { [events] volume, message in
             events.record(PodEvent("VolumeFailedDelete", message, isWarning: true), pod: volume)
+        } advise: { [self] message in
+            var condition = CoreV1.NodeCondition()
+            condition.status = "True"
+            condition.reason = "DeletedVolumesTakeSpace"
+            condition.message = message ?? ""
+            setCondition("VolumeTrashPressure", to: message == nil ? nil : condition)
         }
     }
 
@@ -48,7 +58,9 @@ extension NodeAgent {
             // The ages of images allow only for the clock's steps between two such readings.
             _ = ClockSteps.ofProcess()
             await disks.saveThresholds()
-            post(.nodeReport(.measured(try await disks.read())))
+            let reading: NodeReading = try await disks.read()
+            reclaimer.setShortOfSpace(reading.shortVolumeDirectory != nil)
+            post(.nodeReport(.measured(reading)))
         }
     }
 
