@@ -11,6 +11,7 @@ import unittest
 from cluster import MARTLET, Cluster, run, wait_for
 from etcd import WHEEL, Etcd
 from hosts import Lan
+from network import require_isolated_root
 from test_swap_etcd import stop_all, swap
 
 
@@ -106,6 +107,47 @@ class RestoredStore(unittest.TestCase):
 
 
 class RestoredCluster(unittest.TestCase):
+    def test_pods_never_get_the_old_clusters_volumes(self):
+        require_isolated_root()
+        old, new = Cluster(nodes=1, replicas=1), Cluster(nodes=1, replicas=1)
+        for cluster in old, new:
+            self.addCleanup(cluster.close)
+
+        def write(cluster, name):
+            cluster.kubectl("create", "-f", "-", input=json.dumps({
+                "apiVersion": "v1", "kind": "Pod", "metadata": {"name": name}, "spec": {
+                    "restartPolicy": "Never",
+                    "volumes": [{"name": "d", "persistentVolumeClaim": {"claimName": "data"}}],
+                    "containers": [{
+                        "name": "c", "image": "none",
+                        "command": ["sh", "-c", f"echo {name} >>/mnt/rows"],
+                        "volumeMounts": [{"name": "d", "mountPath": "/mnt"}]}]}}))
+
+        def rows(cluster):
+            found = pathlib.Path(cluster.directory).glob("node-1/storage/pvc-*/rows")
+            return [row for path in found for row in path.read_text().split()]
+
+        old.up()
+        old.kubectl("create", "-f", "-", input=json.dumps({
+            "apiVersion": "v1", "kind": "PersistentVolumeClaim", "metadata": {"name": "data"},
+            "spec": {"accessModes": ["ReadWriteOnce"],
+                     "resources": {"requests": {"storage": "1Mi"}}}}))
+        write(old, "old")
+        wait_for("the row", lambda: rows(old) == ["old"])
+        wait_for("the volume's use", lambda: '"used"' in old.kubectl("get", "pv", "-ojson").out)
+        old.kubectl("delete", "pod", "old")
+        old.store("snapshot", "save", old.scratch + "/saved")
+        old.stop()
+
+        out = new.store("snapshot", "restore", old.scratch + "/saved", "--replicas=1").out
+        self.assertIn("the data of 1 local volume is missing (default/data)", out)
+        new.up()
+        write(new, "new")
+        wait_for("the event", lambda: "has lost its directory" in new.kubectl("get", "events").out)
+        run(["cp", "-a", old.directory + "/node-1/storage", new.directory + "/node-1"])
+        wait_for("the row in the copy", lambda: rows(new) == ["old", "new"])
+        self.assertEqual(rows(old), ["old"])
+
     def test_no_join_token_from_before_is_accepted(self):
         lan = Lan()
         self.addCleanup(lan.close)
