@@ -1,11 +1,13 @@
 """martlet-dump: every action on live replicas and snapshot files, the checks on damaged ones too."""
 
 import base64
+import fcntl
 import glob
 import json
 import mmap
 import os
 import shutil
+import subprocess
 import tempfile
 import unittest
 
@@ -123,7 +125,13 @@ class DumpTests(unittest.TestCase):
         refused = dump(copy, "repair", target, check=False)
         self.assertEqual(refused.code, 2)
         self.assertFalse(os.path.exists(target))
-        done = dump(copy, "repair", target, "--yes")
+        self.assertIn("the repair is complete", dump(copy, "repair", target + "-log", "--yes").out)
+        self.assertEqual(lines(target + "-log/repaired.snapshot", "export", "/k/"),
+                         lines(self.file, "export", "/k/"))
+        for name in "log", "snapshots":
+            shutil.rmtree(os.path.join(copy, name), ignore_errors=True)
+        done = dump(copy, "repair", target, "--yes", check=False)
+        self.assertEqual(done.code, 3, done)
         self.assertIn("lost", done.out)
         self.assertIn("/k/5", done.out)
         repaired = os.path.join(target, "repaired.snapshot")
@@ -134,6 +142,21 @@ class DumpTests(unittest.TestCase):
                  for line in lines(self.file, "export", "/k/")}
         self.assertLess(kept.pop(b"/k/5"), whole.pop(b"/k/5"))
         self.assertEqual(kept, whole)
+
+    def test_two_readers_have_the_same_process_id(self):
+        """As in two containers. The first one waits for its pipe, with the keyspace open."""
+        alone = ["unshare", "--pid", "--fork", "--kill-child", DUMP, self.replica]
+        reader, writer = os.pipe()
+        self.addCleanup(os.close, reader)
+        fcntl.fcntl(writer, fcntl.F_SETPIPE_SZ, 4096)
+        self.cluster.store("put", "/large", "x" * 100_000)
+        self.addCleanup(self.cluster.store, "del", "/large")
+        first = subprocess.Popen([*alone, "export"], stdout=writer)
+        os.close(writer)
+        self.addCleanup(first.wait)
+        self.addCleanup(first.kill)
+        self.assertEqual(os.read(reader, 1), b"{")
+        self.assertIn("needle-36-", run([*alone, "get", "/k/6"]).out)
 
     def shown_of_damaged(self, copy, *arguments):
         """What is shown all the same, with one line that says so."""
@@ -210,7 +233,8 @@ class DumpTests(unittest.TestCase):
         self.assertIn("revision", found.out)
         self.assertIn("unpacked, what is intact", self.shown_of_damaged(bad, "stat"))
         target = os.path.join(self.cluster.scratch, "saved")
-        saved = dump(bad, "repair", target, "--yes")
+        saved = dump(bad, "repair", target, "--yes", check=False)
+        self.assertEqual(saved.code, 3, saved)
         self.assertIn("damaged; held", saved.out)
         repaired = os.path.join(target, "repaired.snapshot")
         self.assertEqual(dump(repaired, "verify", check=False).code, 0)

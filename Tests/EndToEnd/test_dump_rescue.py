@@ -150,12 +150,15 @@ class RescueTests(unittest.TestCase):
                                         for one in lost), f"{right[0]} is not in {lost}")
 
     def repaired(self):
+        """The snapshot with every key that can be read, also those in doubt."""
         target, before = self.etcd.path("repaired"), self.file.read_bytes()
         shutil.rmtree(target, ignore_errors=True)
         done = dump(self.file, "repair", target, "--yes")
-        self.assertEqual(done.code, 0, done)
+        self.assertIn(done.code, (0, 3), done)
         self.assertTrue(self.file.read_bytes() == before)
-        return target + "/repaired.snapshot"
+        self.is_complete, self.result = done.code == 0, target + "/repaired.snapshot"
+        second = target + "/with-doubtful-keys.snapshot"
+        return second if os.path.exists(second) else self.result
 
     def test_random_pages_are_zeroed(self):
         chance = random.Random(SEED)
@@ -168,8 +171,10 @@ class RescueTests(unittest.TestCase):
                 with self.subTest(name, seed=SEED, pages=sorted(pages)):
                     self.file.write_bytes(database.without(pages))
                     self.judge(database, pages, self.states)
-                    shown, _ = self.exported()
+                    shown, certain = self.exported()
                     self.assertTrue(self.exported(path=self.repaired()) == (shown, shown))
+                    self.assertTrue(self.exported(path=self.result)[0] == certain)
+                    self.assertTrue(certain == self.states[0] or not self.is_complete)
 
     def test_runs_of_pages_are_overwritten_with_garbage(self):
         chance = random.Random(SEED)
@@ -196,6 +201,7 @@ class RescueTests(unittest.TestCase):
                 self.assertEqual(dump(self.file, "keys").code, 1)
                 self.assertIn("no difference",
                               dump(self.repaired(), "compare", self.etcd.path("plain.db")).out)
+                self.assertTrue(self.is_complete)
 
     def test_the_log_vouches_for_a_member_without_meta_pages(self):
         copy = shutil.copytree(self.etcd.path("m0"), self.etcd.path("copy"))
@@ -236,7 +242,7 @@ class RescueTests(unittest.TestCase):
         self.judge(self.member, {top})
         self.assertIn("outdated", dump(self.file, "verify").out)
 
-    def test_keys_that_only_the_log_has_changed_are_marked(self):
+    def test_keys_that_only_the_log_has_changed_are_taken_from_it(self):
         etcd = Etcd(members=1)
         self.addCleanup(etcd.close)
         etcd.start()
@@ -246,9 +252,9 @@ class RescueTests(unittest.TestCase):
         etcd.etcdctl("put", "changed", "new")
         etcd.kill(0, signal.SIGTERM)
         shutil.copy(etcd.path("old.db"), etcd.path("m0/member/snap/db"))
-        found = documents(dump(etcd.path("m0"), "repair", etcd.path("new"), "--yes", "--json"))
-        self.assertEqual([one["key"] for one in found if one["part"] == "stale"], ["changed"])
-        self.assertEqual([one["first"] for one in found if one["part"] == "lostRevisions"], [4])
+        self.assertEqual(dump(etcd.path("m0"), "repair", etcd.path("new"), "--yes").code, 0)
+        self.assertEqual(self.exported(path=etcd.path("new/repaired.snapshot"))[1], {
+            encoded("same"): (2, 1, encoded("old")), encoded("changed"): (4, 2, encoded("new"))})
 
     def test_etcd_and_martlet_both_serve_the_repaired_snapshot(self):
         roots = [page for page in range(self.used.end)
@@ -269,6 +275,9 @@ class RescueTests(unittest.TestCase):
         if tool[0] == MARTLET:
             server.use_martlet()
         server.start()
+        password = pathlib.Path(snapshot).with_name("root-password")
+        if password.exists():
+            server.etcdctl("--user", "root:" + password.read_text().strip(), "auth", "disable")
         self.assertTrue(served(server) == shown)
         written = call(server, "kv/put", key=encoded("next"))
         self.assertGreater(int(written["header"]["revision"]), max(shown.values())[0])

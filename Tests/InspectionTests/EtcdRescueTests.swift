@@ -27,7 +27,10 @@ import Testing
             #expect(
                 shown.allSatisfy { $0["may_be_stale"] != nil || right.contains($0) }, "at \(place)")
             let target = "\(sample.database).\(round)"
-            #expect(try Dumped(sample.database, "repair", target, "--yes").code == 0)
+            let repair = try Dumped(sample.database, "repair", target, "--yes")
+            let saved = try Dumped(target + "/repaired.snapshot", "export").documents()
+            #expect(saved.allSatisfy { right.contains($0) }, "at \(place)")
+            #expect(repair.code == 3 || repair.code == 0 && saved == right, "at \(place)")
             #expect(try Dumped(target + "/repaired.snapshot", "verify").code == 0, "at \(place)")
         }
     }

@@ -4,7 +4,8 @@ import Host
 import Migration
 
 extension DumpOptions {
-    /// Returns the exit code: 0, or 1 for damage, 2 for an error, and 3 if `compare` differs.
+    /// Returns the exit code: 0, or 1 for damage, 2 for an error, and 3 if `compare` differs or
+    /// `repair` is partial.
     func run(to output: Output) -> Int32 {
         defer { output.flush() }
         do {
@@ -24,6 +25,10 @@ extension DumpOptions {
                 Output.complain("reading \(one.path); no other replica is ahead")
             }
             return try place.decrypted(with: backupIdentity) { place in
+                if action == .repair {
+                    let report = RepairReport(place: place, target: operands[0], isAgreed: yes)
+                    return try report.write(to: output) ? 0 : 3
+                }
                 guard let other else { return try show(place, output) ? 1 : 0 }
                 return try other.decrypted(with: backupIdentity) { try compare(place, $0, output) }
             }
@@ -41,10 +46,6 @@ extension DumpOptions {
     private func show(_ place: Place, _ output: Output) throws -> Bool {
         let values: ValueReader = try valueReader(place)
         let operand: Bytes = namedKey ?? []
-        if action == .repair {
-            try RepairReport(place: place, target: operands[0], isAgreed: yes).write(to: output)
-            return false
-        }
         if action == .log {
             let filter = LogReport.Filter(
                 range: indexRange ?? 0 ... .max, term: term, type: type,

@@ -27,7 +27,7 @@ package struct DumpCommand: ParsableCommand {
               hash             a hash of the state at --revision
               export [PREFIX]  a JSON document per key, with etcd's field names
               verify           checksums and a trial start; exit 1: damage, 2: unreadable
-              repair NEW-DIR   salvage intact data into a new folder; requires --yes
+              repair NEW-DIR   salvage data into a new folder, with --yes; exit 3: partial
             """)
 
     @OptionGroup var options: DumpOptions

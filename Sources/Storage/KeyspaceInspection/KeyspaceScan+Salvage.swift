@@ -26,9 +26,16 @@ extension KeyspaceScan {
         var state = SalvagedState(stored)
         try items(found) { state.note($0) }
         // Without a state record nothing says how far the past is whole.
-        state.settle(
-            isDamaged: !lost.isEmpty || findings.state == nil
-                || findings.damage.contains(where: \.isOfHistory))
+        let isDamaged: Bool =
+            !lost.isEmpty || findings.state == nil || findings.damage.contains(where: \.isOfHistory)
+        let tables = Set(findings.damage.map(\.table))
+        // The index of current keys says which exist, whatever became of their records.
+        let isIndexWhole: Bool = findings.state != nil && !tables.contains("current")
+        try slice { slice, _ in
+            state.settle(isDamaged: isDamaged) { key, _ in
+                isCurrent(key, slice) ? .exists : isIndexWhole ? .deleted : .unknown
+            }
+        }
         let (auth, fate) = try salvageAuth(findings, elsewhere)
         let header = SnapshotHeader(
             clusterID: clusterID, state.stored.state,
@@ -44,7 +51,15 @@ extension KeyspaceScan {
                     key: $0.key, revision: $0.revision, isDelete: $0.isDelete,
                     isCurrent: $0.isCurrent)
             }, lostLeases: state.lostLeases, foundLoose: loose.count,
-            foundElsewhere: others.count, records: records)
+            foundElsewhere: others.count, records: records, doubtful: state.doubtful,
+            mayLackMore: isDamaged && !isIndexWhole || !tables.isDisjoint(with: ["meta", "leases"]))
+    }
+
+    private func isCurrent(_ key: Bytes, _ slice: Slice) -> Bool {
+        guard let tree = slice.trees["current"],
+            let name = try? unsafe KeyName.with(key, { raw in unsafe Bytes(raw) })
+        else { return false }
+        return file.find(name, in: tree) != nil
     }
 
     private typealias Found = [RecordPosition: RecordAssembly.Whole]

@@ -23,7 +23,7 @@ public struct Salvage: Sendable {
         case whole
         /// As they were in this snapshot file.
         case older(String)
-        /// Nobody is asked for a name any more.
+        /// Nothing says whether there were any.
         case lost
     }
 
@@ -39,4 +39,13 @@ public struct Salvage: Sendable {
     /// Entries that stood in damaged places of a snapshot file, `lost` among them; nil where
     /// nothing says how many there were.
     public var entriesLost: UInt64?
+    /// Keys of the file that a lost change may have deleted, in order.
+    public var doubtful: [Bytes]
+    /// Whether damage may hide keys, values or leases that nothing names.
+    public var mayLackMore: Bool
+
+    /// Whether the file has every key with its newest value, every lease and every user.
+    public var isComplete: Bool {
+        auth == .whole && lost.isEmpty && lostLeases.isEmpty && doubtful.isEmpty && !mayLackMore
+    }
 }

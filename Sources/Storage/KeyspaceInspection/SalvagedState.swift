@@ -14,6 +14,11 @@ struct SalvagedState {
         case lease(key: Bytes, value: Bytes)
     }
 
+    /// What else is known about a key whose newest intact change is a put.
+    enum Presence {
+        case exists, deleted, unknown
+    }
+
     /// The newest change of a key.
     private struct Newest {
         var position: RecordPosition
@@ -31,6 +36,8 @@ struct SalvagedState {
     /// What later changes replaced, and what is not here.
     private(set) var lost: [Salvage.LostChange] = []
     private(set) var lostLeases: [Salvage.LostLease] = []
+    /// Keys that may have been deleted, in order.
+    private(set) var doubtful: [Bytes] = []
     /// Keys that exist.
     private(set) var keys: UInt64 = 0
 
@@ -70,8 +77,18 @@ struct SalvagedState {
 
     /// After the last item.
     ///
-    /// - Parameter isDamaged: more may be lost than the changes tell.
-    mutating func settle(isDamaged: Bool) {
+    /// - Parameters:
+    ///   - isDamaged: more may be lost than the changes tell.
+    ///   - presence: given a key and its newest intact change. It is asked only after damage.
+    mutating func settle(isDamaged: Bool, presence: (Bytes, RecordPosition) -> Presence) {
+        for (key, last) in newest where isDamaged && !last.isDelete {
+            switch presence(key, last.position) {
+            case .exists: break
+            case .deleted: newest[key] = nil
+            case .unknown: doubtful.append(key)
+            }
+        }
+        doubtful.sort(by: isOrderedBefore)
         var held: [Int64: Int] = [:]
         for last in newest.values {
             if !last.isDelete { keys += 1 }

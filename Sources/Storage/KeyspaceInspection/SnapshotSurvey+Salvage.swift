@@ -21,7 +21,11 @@ extension SnapshotSurvey {
         var survey = begin
         var state = SalvagedState(stored)
         try survey.walkItems(file) { state.note($0) }
-        state.settle(isDamaged: !survey.damage.isEmpty)
+        // A change that has outlived a compaction was its key's last one up to that revision.
+        let end: RecordPosition = survey.lossEnd
+        state.settle(isDamaged: !survey.damage.isEmpty) { _, position in
+            position < end && end.revision > stored.compactDone ? .unknown : .exists
+        }
         let header = SnapshotHeader(
             clusterID: old.clusterID, state.stored.state, membership: old.membership,
             auth: old.auth, createdMilliseconds: createdMilliseconds, keys: state.keys)
@@ -33,7 +37,8 @@ extension SnapshotSurvey {
             survey,
             Salvage(
                 header: header, lost: state.lost, lostLeases: state.lostLeases, foundLoose: 0,
-                foundElsewhere: 0, records: records, entriesLost: survey.entriesLost)
+                foundElsewhere: 0, records: records, entriesLost: survey.entriesLost,
+                doubtful: state.doubtful, mayLackMore: survey.hasLoss)
         )
     }
 

@@ -31,6 +31,14 @@ public struct SnapshotSurvey: Sendable {
     /// Where the chunks begin, and what their checksums begin with; nil if nothing says it.
     private var content: (start: UInt64, seed: UInt32)?
     private var lastRevision: Int64 = 0
+    /// No record is lost from here on.
+    private(set) var lossEnd: RecordPosition = .none
+    /// Whether a record or a lease may be lost.
+    private(set) var hasLoss: Bool = false
+    /// Leases follow the last record.
+    private var hasSeenLease: Bool = false
+    /// Whether the walk has come to the trailer's tag, with no lost chunk since the last entry.
+    private var isEndWhole: Bool = false
     /// Places that wait for the revision behind them.
     private var open: [(offset: UInt64, reason: String)] = []
 
@@ -85,6 +93,7 @@ public struct SnapshotSurvey: Sendable {
     ) throws(KeyspaceError) {
         guard let (start, seed) = content else { return }
         try walk(file, from: start, seed: seed, visit)
+        if !isEndWhole || entriesLost ?? 0 > 0 && !hasLoss { noteLoss(before: nil) }
         for place in open {
             damage.append(
                 Damage(
@@ -94,6 +103,12 @@ public struct SnapshotSurvey: Sendable {
         damage.sort { $0.offset < $1.offset }
     }
 
+    /// - Parameter next: the first intact record after the loss; nil if there is none so far.
+    private mutating func noteLoss(before next: RecordPosition?) {
+        hasLoss = true
+        if !hasSeenLease { lossEnd = next ?? RecordPosition(revision: .max, sub: 0) }
+    }
+
     private mutating func walk(
         _ file: InputFile, from start: UInt64, seed: UInt32,
         _ visit: (SnapshotReader.Entry) -> Void
@@ -101,6 +116,9 @@ public struct SnapshotSurvey: Sendable {
         var offset = start
         var number: UInt32 = 0
         while offset < file.size {
+            if file.size - offset <= UInt64(ChunkedFile.trailerBytes), open.isEmpty {
+                isEndWhole = try file.bytes(at: offset, count: 1) == [ChunkedFile.endTag]
+            }
             if try takeTrailer(file, at: offset, seed) { return }
             if let chunk = try Self.chunk(file, offset, seed) {
                 if chunk.number != number {
@@ -206,11 +224,16 @@ public struct SnapshotSurvey: Sendable {
                 Damage(
                     offset: offset, reason: "its entries do not decode",
                     held: "a chunk's entries"))
+            noteLoss(before: nil)
             return
         }
         entriesRead += UInt64(entries.count)
         for entry in entries {
             visit(entry)
+            if entry.table == .leases {
+                if !open.isEmpty { noteLoss(before: nil) }
+                hasSeenLease = true
+            }
             guard entry.table == .records,
                 let key = unsafe entry.key.withUnsafeBytes({ unsafe RecordKey($0) })
             else { continue }
@@ -221,10 +244,12 @@ public struct SnapshotSurvey: Sendable {
                         held: "records between revisions \(lastRevision) and"
                             + " \(key.position.revision)"))
             }
+            if !open.isEmpty { noteLoss(before: key.position) }
             open = []
             lastRevision = key.position.revision
             records += 1
             if !RecordAssembly.isIntact(entry.key, entry.value) {
+                noteLoss(before: key.position)
                 damage.append(
                     Damage(
                         offset: offset, reason: "a record fails its own checksum",

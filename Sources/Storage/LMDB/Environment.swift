@@ -49,14 +49,14 @@ import Glibc
         if isInPlace { SharedBlocks.unshare(environment: path) }
         let changesMap = isInPlace && options.changesMap(of: path)
         var created: OpaquePointer?
-        try check(unsafe mdb_env_create(&created), "create environment")
+        try check(ReaderIdentity.assume { unsafe mdb_env_create(&created) }, "create environment")
         guard let environment = unsafe created else {
             throw LMDBError(code: MDB_PANIC, operation: "create environment")
         }
         do throws(LMDBError) {
             unsafe try Self.open(environment, path, options, changesMap: changesMap)
         } catch {
-            unsafe mdb_env_close(environment)
+            ReaderIdentity.assume { unsafe mdb_env_close(environment) }
             throw error
         }
         var statistics = MDB_stat()
@@ -95,7 +95,7 @@ import Glibc
         try? trim()
         unsafe room?.deinitialize(count: 1)
         unsafe room?.deallocate()
-        unsafe mdb_env_close(handle)
+        ReaderIdentity.assume { unsafe mdb_env_close(handle) }
     }
 
     /// Lets go of what processes that have died were reading; else it would take room for ever.

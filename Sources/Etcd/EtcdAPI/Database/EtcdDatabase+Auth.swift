@@ -1,9 +1,9 @@
-import Basics
+package import Basics
 import Bolt
 import Crypto
 import Documents
 import EtcdMessages
-import Keyspace
+package import Keyspace
 
 /// Users and roles in a database file of etcd: the buckets `auth`, `authRoles` and `authUsers`,
 /// whose values are messages of etcd's `authpb`. Passwords are bcrypt's hashes on both sides.
@@ -11,26 +11,34 @@ extension EtcdDatabase {
     private static let enabledKey = Bytes("authEnabled".utf8)
     private static let revisionKey = Bytes("authRevision".utf8)
 
-    /// The three buckets, in the order of their names; empty ones for a store that never had users.
+    /// In the order of their names.
+    package static let authBuckets: [String] = ["auth", "authRoles", "authUsers"]
+
+    /// The three buckets; empty ones for a store that never had users.
     static func write(auth blob: Bytes, to writer: BoltWriter) throws {
-        let auth = blob.isEmpty ? nil : try AuthState(decoding: blob)
-        try writer.begin(bucket: Bytes("auth".utf8))
-        if let auth {
-            try writer.add(enabledKey, [auth.isEnabled ? 1 : 0])
-            try writer.add(revisionKey, bigEndian(auth.revision))
+        let all: [String: [Bytes: Bytes]] =
+            blob.isEmpty ? [:] : buckets(of: try AuthState(decoding: blob))
+        for name in authBuckets {
+            try writer.begin(bucket: Bytes(name.utf8))
+            for (key, value) in inOrder(all[name] ?? [:]) { try writer.add(key, value) }
         }
-        try writer.begin(bucket: Bytes("authRoles".utf8))
-        for (name, permissions) in inOrder(auth?.roles ?? [:]) {
-            let stored = StoredRole(name: name, permissions: permissions)
-            try writer.add(name, stored.protobufBytes)
+    }
+
+    package static func buckets(of auth: AuthState) -> [String: [Bytes: Bytes]] {
+        var (roles, users): ([Bytes: Bytes], [Bytes: Bytes]) = ([:], [:])
+        for (name, permissions) in auth.roles {
+            roles[name] = StoredRole(name: name, permissions: permissions).protobufBytes
         }
-        try writer.begin(bucket: Bytes("authUsers".utf8))
-        for (name, user) in inOrder(auth?.users ?? [:]) {
+        for (name, user) in auth.users {
             let stored = StoredUser(
                 name: name, passwordHash: user.passwordHash ?? [], roles: user.roles,
                 options: user.passwordHash == nil ? UserAddOptions(hasNoPassword: true) : nil)
-            try writer.add(name, stored.protobufBytes)
+            users[name] = stored.protobufBytes
         }
+        let state: [Bytes: Bytes] = [
+            enabledKey: [auth.isEnabled ? 1 : 0], revisionKey: bigEndian(auth.revision),
+        ]
+        return ["auth": state, "authRoles": roles, "authUsers": users]
     }
 
     private static func inOrder<Value>(_ table: [Bytes: Value]) -> [(key: Bytes, value: Value)] {
@@ -39,33 +47,39 @@ extension EtcdDatabase {
 
     /// Nil if there are neither users nor roles. Tokens that the other store gave are void.
     static func readAuth(_ reader: BoltReader, _ path: String) throws -> AuthState? {
-        var auth = AuthState()
-        _ = try reader.forEach(in: Bytes("auth".utf8)) { key, value throws(EtcdDatabaseError) in
-            if key.elementsEqual(enabledKey) { auth.isEnabled = value.first == 1 }
-            if key.elementsEqual(revisionKey) {
-                guard value.count == 8 else {
-                    throw EtcdDatabaseError(path, "bucket auth: a revision of other length")
-                }
-                auth.revision = max(1, bigEndian(value))
+        var buckets: [String: [Bytes: Bytes]] = [:]
+        for name in authBuckets {
+            _ = try reader.forEach(in: Bytes(name.utf8)) { key, value in
+                buckets[name, default: [:]][Bytes(key)] = Bytes(value)
             }
         }
-        _ = try reader.forEach(in: Bytes("authRoles".utf8)) {
-            key, value throws(EtcdDatabaseError) in
-            let name = Bytes(key)
+        let found: AuthState = try auth(in: buckets, path)
+        return found.users.isEmpty && found.roles.isEmpty ? nil : found
+    }
+
+    package static func auth(in buckets: [String: [Bytes: Bytes]], _ path: String) throws
+        -> AuthState
+    {
+        var auth = AuthState()
+        auth.isEnabled = buckets["auth"]?[enabledKey]?.first == 1
+        if let value = buckets["auth"]?[revisionKey] {
+            guard value.count == 8 else {
+                throw EtcdDatabaseError(path, "bucket auth: a revision of other length")
+            }
+            auth.revision = max(1, bigEndian(value))
+        }
+        for (name, value) in buckets["authRoles"] ?? [:] {
             let role = try named(path, "role \(name.readable)") { () throws(DecodingFailure) in
-                try StoredRole(protobuf: Bytes(value))
+                try StoredRole(protobuf: value)
             }
             auth.roles[name] = role.permissions.sorted { $0.isBefore($1) }
         }
-        _ = try reader.forEach(in: Bytes("authUsers".utf8)) {
-            key, value throws(EtcdDatabaseError) in
-            let name = Bytes(key)
+        for (name, value) in buckets["authUsers"] ?? [:] {
             auth.users[name] = try named(path, "user \(name.readable)") {
                 () throws(DecodingFailure) in
-                try StoredUser(protobuf: Bytes(value)).user
+                try StoredUser(protobuf: value).user
             }
         }
-        guard !auth.users.isEmpty || !auth.roles.isEmpty else { return nil }
         auth.version = auth.revision
         if auth.isEnabled { auth.secret = SimpleMint.newSecret() }
         return auth

@@ -64,8 +64,10 @@ public struct EtcdDirectory: Sendable {
     let path: String
     public private(set) var databasePath: String
 
-    public init(_ dataDirectory: String) {
-        path = dataDirectory + "/member"
+    public init(_ dataDirectory: String) { self.init(memberFolder: dataDirectory + "/member") }
+
+    package init(memberFolder: String) {
+        path = memberFolder
         databasePath = path + "/snap/db"
     }
 
@@ -120,6 +122,13 @@ public struct EtcdDirectory: Sendable {
             end: log.end, log: log, applied: applied)
     }
 
+    /// Whether this member is the only voter, so that all entries of its log get committed. The
+    /// database is not read.
+    package func isOnlyVoter() throws -> Bool {
+        let log = try EtcdLog(folder: path + "/wal", applied: .max)
+        return try members(log).filter { !$0.isLearner }.map(\.id) == [log.memberID]
+    }
+
     /// Makes a snapshot file in the folder `scratch`, with every write of database and log. Throws,
     /// and names the step to take, where it cannot tell what etcd made of an entry.
     public func convert(_ survey: Survey, scratch: String) throws -> Contents {
@@ -138,10 +147,11 @@ public struct EtcdDirectory: Sendable {
         let imported: EtcdDatabase.Imported = try EtcdDatabase.read(
             databasePath, into: keyspace, checksHash: false
         ) { users in
-            var replay = EtcdReplay(
-                path: path, keyspace: keyspace, auth: users ?? AuthState(), alarms: try alarms())
+            let gate = EtcdGate(auth: users ?? AuthState(), alarms: try alarms())
+            var replay = EtcdReplay(path: path, keyspace: keyspace, gate: gate)
             hadLaterWrites = try replay.run(survey.log.entries, after: survey.applied)
-            return replay.auth.users.isEmpty && replay.auth.roles.isEmpty ? nil : replay.auth
+            let auth: AuthState = replay.gate.auth
+            return auth.users.isEmpty && auth.roles.isEmpty ? nil : auth
         }
         let snapshot: String = scratch + "/imported.snapshot"
         try SnapshotFile.save(keyspace.snapshot(clusterID: 0), to: snapshot)
@@ -151,11 +161,10 @@ public struct EtcdDirectory: Sendable {
             hadLaterWrites: hadLaterWrites, notes: imported.notes)
     }
 
-    private func alarms() throws -> Set<EtcdReplay.Alarm> {
-        var alarms: Set<EtcdReplay.Alarm> = []
+    private func alarms() throws -> Set<EtcdGate.Alarm> {
+        var alarms: Set<EtcdGate.Alarm> = []
         _ = try BoltReader(databasePath).forEach(in: Bytes("alarm".utf8)) { key, _ in
-            let alarm = try EtcdFields(Bytes(key))
-            alarms.insert(EtcdReplay.Alarm(member: alarm.number(1), kind: alarm.number(2)))
+            alarms.insert(try EtcdGate.Alarm(stored: Bytes(key)))
         }
         return alarms
     }

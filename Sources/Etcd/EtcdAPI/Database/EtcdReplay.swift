@@ -5,25 +5,16 @@ import Keyspace
 /// requests that etcd refused for an alarm or a missing permission, and they are refused again.
 /// As at a restart of etcd 3.4, one takes effect if the database no longer has that alarm.
 struct EtcdReplay {
-    struct Alarm: Hashable {
-        static let noSpace: UInt64 = 1
-        static let corrupt: UInt64 = 2
-
-        var member: UInt64
-        var kind: UInt64
-    }
-
     /// For errors.
     let path: String
     let keyspace: Keyspace
-    var auth: AuthState
-    var alarms: Set<Alarm>
+    var gate: EtcdGate
 
     /// Returns whether the entries after `applied` changed keys, leases or users.
     mutating func run(_ entries: [EtcdLog.Entry], after applied: UInt64) throws -> Bool {
         let requests: [EtcdLog.Entry] = entries.filter { !$0.isOfMembers }
         if let last = requests.first(where: { $0.position.index == applied }) { try recover(last) }
-        let before = (keyspace.revision, auth, try keyspace.leases().get().map(\.id))
+        let before = (keyspace.revision, gate.auth, try keyspace.leases().get().map(\.id))
         for entry in requests where entry.position.index > applied {
             do { try apply(try EtcdRequest(entry.fields)) } catch {
                 throw EtcdDatabaseError(
@@ -32,30 +23,23 @@ struct EtcdReplay {
                         + " \(EtcdDirectory.step)")
             }
         }
-        guard !has(Alarm.corrupt) else {
+        guard !gate.has(EtcdGate.Alarm.corrupt) else {
             throw EtcdDatabaseError(
                 path, "etcd has a CORRUPT alarm; replace the damaged member, and disarm the alarm")
         }
         while try keyspace.compactStep() {}
-        return try before != (keyspace.revision, auth, keyspace.leases().get().map(\.id))
+        return try before != (keyspace.revision, gate.auth, keyspace.leases().get().map(\.id))
     }
-
-    private func has(_ kind: UInt64) -> Bool { alarms.contains { $0.kind == kind } }
 
     private mutating func apply(_ request: EtcdRequest) throws {
         switch request.action {
-        case .alarm(let alarm, isRaised: true): alarms.insert(alarm)
-        case .alarm(let alarm, isRaised: false): alarms.remove(alarm)
+        case .alarm, .command(.auth): gate.take(request)
         case .command(.nothing): break
-        case .command(.auth(let change)):
-            // A change that fails here failed in etcd.
-            if !auth.isEnabled || auth.isRoot(request.user) { try? auth.apply(change) }
         case .command(let command):
-            guard !isStoppedByAlarm(command) else { return }
-            guard let isPermitted = try permits(command, request) else {
+            guard let isAdmitted = try gate.admits(request, keysOfLease: keys(ofLease:)) else {
                 throw StoreError(.invalid, "only some releases of etcd permit it to its user")
             }
-            if isPermitted { try execute(command) }
+            if isAdmitted { try execute(command) }
         }
     }
 
@@ -72,40 +56,6 @@ struct EtcdReplay {
         guard shared.contains(error) || error.code == .compacted else { throw error }
     }
 
-    private func isStoppedByAlarm(_ command: Command) -> Bool {
-        if has(Alarm.corrupt) { return true }
-        guard has(Alarm.noSpace) else { return false }
-        if case .leaseGrant = command { return true }
-        guard case .transaction(let request) = command else { return false }
-        return (request.success + request.failure).contains {
-            if case .put = $0 { true } else { false }
-        }
-    }
-
-    // MARK: Permissions
-
-    /// Nil if releases of etcd differ.
-    private func permits(_ command: Command, _ request: EtcdRequest) throws -> Bool? {
-        guard auth.isEnabled else { return true }
-        let permit: AuthPermit = AuthSnapshot(auth).permit(request.user)
-        let isCurrent: Bool = request.authRevision >= auth.revision
-        switch command {
-        case .leaseRevoke(let id):
-            let keys: [Bytes] = try keys(ofLease: id)
-            return keys.isEmpty || permit.isUnrestricted
-                || isCurrent && permit.refusal(writingAll: keys) == nil
-        case .transaction(let transaction):
-            guard isCurrent else { return false }
-            var refusal: StoreError? = permit.refusal(of: transaction)
-            for case .put(let put) in transaction.leaves where !permit.isUnrestricted {
-                refusal = try refusal ?? permit.refusal(writingAll: keys(ofLease: put.lease))
-            }
-            guard refusal != nil, request.isTransaction else { return refusal == nil }
-            return permit.refusal(of: transaction.alwaysChecked) == nil ? nil : false
-        default: return true
-        }
-    }
-
     private func keys(ofLease id: Int64) throws -> [Bytes] {
         do { return try keyspace.lease(id, keys: true).get().keys } catch {
             guard error == .leaseNotFound else { throw error }
@@ -120,8 +70,8 @@ struct EtcdReplay {
     /// work. One that changed nothing meets the same state, and changes nothing again.
     private func recover(_ entry: EtcdLog.Entry) throws {
         guard let request = try? EtcdRequest(entry.fields),
-            case .command(let command) = request.action, !isStoppedByAlarm(command),
-            try permits(command, request) == true
+            case .command(let command) = request.action,
+            try gate.admits(request, keysOfLease: keys(ofLease:)) == true
         else { return }
         if case .transaction(let transaction) = command {
             guard (try? transaction.validate()) != nil,
@@ -152,13 +102,6 @@ struct EtcdReplay {
 }
 
 extension TransactionRequest {
-    /// The operations of all branches, at every depth.
-    fileprivate var leaves: [Operation] {
-        (success + failure).flatMap { operation in
-            if case .transaction(let nested) = operation { nested.leaves } else { [operation] }
-        }
-    }
-
     /// Has the same effect, and stays within Martlet's limit on answers.
     fileprivate var withoutAnswers: TransactionRequest {
         changingOperations { operation in
@@ -173,22 +116,5 @@ extension TransactionRequest {
             case .transaction(let nested): return .transaction(nested.withoutAnswers)
             }
         }
-    }
-
-    /// The part for which every release of etcd demands permissions.
-    fileprivate var alwaysChecked: TransactionRequest {
-        changingOperations { operation in
-            switch operation {
-            case .put(let put): .put(PutRequest(key: put.key, value: []))
-            case .transaction: nil
-            case .range, .deleteRange: operation
-            }
-        }
-    }
-
-    private func changingOperations(_ change: (Operation) -> Operation?) -> TransactionRequest {
-        TransactionRequest(
-            compares: compares, success: success.compactMap(change),
-            failure: failure.compactMap(change))
     }
 }

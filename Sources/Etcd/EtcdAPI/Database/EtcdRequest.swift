@@ -1,21 +1,21 @@
-import Basics
+package import Basics
 import Documents
 import EtcdMessages
-import Keyspace
+package import Keyspace
 
 /// What an entry of etcd's log asks for: an `InternalRaftRequest`.
-struct EtcdRequest {
-    enum Action {
+package struct EtcdRequest {
+    package enum Action {
         /// A transaction of one operation also stands for a plain put or deletion.
         case command(Command)
-        case alarm(EtcdReplay.Alarm, isRaised: Bool)
+        case alarm(EtcdGate.Alarm, isRaised: Bool)
     }
 
-    let user: Bytes
+    package let user: Bytes
     /// Of the users and roles, as the client's token had it.
-    let authRevision: UInt64
+    package let authRevision: UInt64
     let isTransaction: Bool
-    let action: Action
+    package let action: Action
 
     /// Throws for a kind of request that is not known.
     init(_ request: EtcdFields) throws(DecodingFailure) {
@@ -25,7 +25,7 @@ struct EtcdRequest {
         isTransaction = kind == 6
         if kind == 10, case let alarm = try request.message(kind), alarm.number(1) != 0 {
             action = .alarm(
-                EtcdReplay.Alarm(member: alarm.number(2), kind: alarm.number(3)),
+                EtcdGate.Alarm(member: alarm.number(2), kind: alarm.number(3)),
                 isRaised: alarm.number(1) == 1)
         } else {
             action = .command(try Self.command(kind, request.bytes(kind)))

@@ -18,6 +18,8 @@ struct ObjectsReport {
     var revision: Int64
     let limit: Int
     let format: ManifestFormat?
+    /// The definitions that cannot be read, whose objects are therefore not found.
+    var unreadableDefinitions: Int = 0
 
     mutating func write(to output: Output) throws {
         let chosen: [ObjectType] = try chooseTypes()
@@ -25,7 +27,7 @@ struct ObjectsReport {
             ManifestWriter(format: $0, values: values, output: output, isList: !isOne(of: chosen))
         }
         var rows: [[String]] = [["NAMESPACE", "NAME", "REVISION", "SIZE"]]
-        var (shown, generated): (Int, Int) = (0, 0)
+        var (shown, generated, unreadable): (Int, Int, Int) = (0, 0, 0)
         for type in chosen where shown < limit {
             let isNamed: Bool = types.contains(where: type.isNamed)
             try each(type, isOne: isOne(of: chosen)) { [self] namespace, name, found in
@@ -42,6 +44,7 @@ struct ObjectsReport {
                 if format == nil {
                     let json: JSON = ObjectReport.json(found).marked(mayBeStale: isStale)
                     output.write(content.added(to: json).bytes())
+                    if values.showsSecrets, case .hidden = content { unreadable += 1 }
                 } else if !isNamed, let kind = type.builtIn, let json = content.object,
                     Manifest.isGenerated(json, kind: kind)
                 {
@@ -66,6 +69,11 @@ struct ObjectsReport {
         }
         if types.isEmpty { try noteOthers(than: chosen) }
         try manifests?.finish()
+        if unreadable > 0 { throw DumpError("\(counted(unreadable, "object")) could not be read") }
+        let areAllNamed: Bool = types.allSatisfy { text in chosen.contains { $0.isNamed(text) } }
+        if unreadableDefinitions > 0, types.isEmpty || !areAllNamed {
+            throw DumpError("the objects of \(counted(unreadableDefinitions, "CRD")) were not read")
+        }
     }
 
     /// Whether the arguments name a single key.
@@ -77,13 +85,16 @@ struct ObjectsReport {
         var known: [ObjectType] = Kinds.builtIn.filter(\.isStored).map { ObjectType($0) }
         if types.isEmpty || !types.allSatisfy({ text in known.contains { $0.isNamed(text) } }) {
             let definitions: KeyRange = ResourceKind.customResourceDefinition.prefix()
+            var unreadable: Int = 0
             revision = try source.values(definitions, revision: revision) { found in
                 if let json = values.plain(found.value, at: found.key, revision: 0).object {
                     known.append(ObjectType(definition: json))
                 } else {
                     Output.complain("\(found.key.readable) cannot be read")
+                    unreadable += 1
                 }
             }
+            unreadableDefinitions = unreadable
         }
         var chosen: [ObjectType] = types.isEmpty ? known : []
         for text in types {

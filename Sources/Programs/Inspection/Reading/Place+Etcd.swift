@@ -35,7 +35,7 @@ extension Place {
     }
 
     /// The entries of the log after `applied` that may change keys; nil without a readable log.
-    func etcdWrites(after applied: UInt64) -> [Described]? {
+    private func etcdWrites(after applied: UInt64) -> [Described]? {
         guard kind == .etcdDirectory else { return nil }
         return try? EtcdEntries(folder: etcdLogPath, filesMax: 2).entries
             .filter { $0.index > applied }.map { Described($0) }.filter(\.isWrite)

@@ -61,9 +61,12 @@ extension Place {
 
     /// Writes what is intact of the keyspace or of the snapshot file into a new snapshot file.
     ///
-    /// - Parameter damaged: called with the damaged places of a snapshot file.
+    /// - Parameters:
+    ///   - other: one more snapshot file of the replica, in which to look for lost changes.
+    ///   - damaged: called with the damaged places of a snapshot file.
     func salvage(
-        to target: String, damaged: (SnapshotSurvey.Damage) -> Void = { _ in }
+        to target: String, also other: String? = nil,
+        damaged: (SnapshotSurvey.Damage) -> Void = { _ in }
     ) throws -> Salvage {
         let now = WallTime.nowMilliseconds()
         guard kind == .replica || kind == .keyspace else {
@@ -78,7 +81,8 @@ extension Place {
             let log = try? ReplicaLog.scan(path + "/log", .goOn)
             return try scan.salvage(
                 try scan.verify(),
-                elsewhere: Source.files(in: path + "/snapshots", suffix: ".snapshot"),
+                elsewhere: Source.files(in: path + "/snapshots", suffix: ".snapshot")
+                    + [other].compactMap { $0 },
                 clusterID: log?.clusterID ?? 0, createdMilliseconds: now, to: target)
         }
     }

@@ -8,8 +8,7 @@ import KeyspaceInspection
 
 /// The content of a place: a keyspace, and what stands beside it.
 ///
-/// Where the keyspace turns out to be damaged, what `repair` would save of it is read instead, from
-/// there on.
+/// Where the keyspace turns out to be damaged, what is intact of it is read instead, from there on.
 final class Source {
     typealias Change = KeyspaceInspector.Change
 
@@ -40,9 +39,11 @@ final class Source {
         snapshot = [.snapshot, .backup].contains(place.kind) ? try place.search().header : nil
         guard place.isOfEtcd else { return }
         try EtcdFile.requireStopped(place.file)
-        if let found = try place.rescueIfDamaged() { use(found) }
-        place.noteEtcdWrites(
-            after: try rescue?.root.appliedIndex ?? EtcdFile(place.file).applied().index)
+        if let found = try place.rescueIfDamaged() {
+            use(found)
+        } else {
+            place.noteEtcdWrites(after: try EtcdFile(place.file).applied().index)
+        }
     }
 
     private func use(_ found: EtcdRescue) {
@@ -50,7 +51,7 @@ final class Source {
         EtcdRescueReport(rescue: found, place: place).complain()
     }
 
-    /// etcd's database or, if that is damaged, what `repair` would make of it.
+    /// etcd's database or, if that is damaged, all that is rescued of it.
     func etcd() throws -> EtcdFile? {
         guard place.isOfEtcd else { return nil }
         if let rescue, repaired == nil {

@@ -23,6 +23,14 @@ struct ObjectReport {
             writer.write(keyValue, content, mayBeStale: isStale)
             return try writer.finish()
         }
+        write(keyValue, content, isStale: isStale, to: output)
+        // With --show-secrets, only a value that cannot be decrypted or decoded stays hidden.
+        if values.showsSecrets, case .hidden(let why) = content {
+            throw DumpError("\(key.readable): \(why)")
+        }
+    }
+
+    private func write(_ keyValue: KeyValue, _ content: Content, isStale: Bool, to output: Output) {
         if output.isJSON {
             output.write(content.added(to: Self.json(keyValue)).marked(mayBeStale: isStale).bytes())
             return

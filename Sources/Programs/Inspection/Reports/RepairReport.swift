@@ -11,7 +11,8 @@ struct RepairReport {
     let target: String
     let isAgreed: Bool
 
-    func write(to output: Output) throws {
+    /// Returns whether the repair is complete.
+    func write(to output: Output) throws -> Bool {
         guard place.canBeSalvaged || place.isOfEtcd else {
             throw DumpError("repair is for a replica, a snapshot, a backup or the files of etcd")
         }
@@ -24,58 +25,88 @@ struct RepairReport {
         guard unsafe mkdir(target, 0o700) == 0 else {
             throw DumpError("\(target) must be a new folder: \(errnoText(errno))")
         }
-        let path = target + "/repaired.snapshot"
         // It stays only if something was saved in it.
         defer { unsafe rmdir(target) }
-        if place.isOfEtcd { return try repairEtcd(to: output) }
-        let salvage = try place.salvage(to: path) { damage in write(damage, to: output) }
+        var folder = RepairFolder(target)
+        guard place.isOfEtcd else { return try repairStore(into: &folder, to: output) }
+        try EtcdFile.requireStopped(place.file)
+        let rescue: EtcdRescue =
+            try place.rescueIfDamaged() ?? EtcdRescue(place, fault: nil, trustsZeros: true)
+        return try EtcdRescueReport(rescue: rescue, place: place).repair(into: &folder, to: output)
+    }
+
+    private func repairStore(into folder: inout RepairFolder, to output: Output) throws -> Bool {
+        let scratch: String = target + "/scratch"
+        try Files.makeDirectories(scratch)
+        defer { Files.remove(scratch) }
+        let rescue = try StoreRescue(place, scratch: scratch) { write($0, to: output) }
+        try rescue.save(in: &folder)
+        try Files.sync(directory: target)
+        let path: String = folder.result
+        let header: SnapshotHeader = try SnapshotFile.restore(path, into: target + "/keyspace")
+        let salvage: Salvage? = rescue.salvage
+        for lost in salvage?.lost ?? [] { write(lost, to: output) }
+        for lost in salvage?.lostLeases ?? [] {
+            Self.write(lostLease: lost.id, keys: lost.keys, to: output)
+        }
+        write(salvage?.auth ?? .whole, to: output)
+        for text in rescue.losses { Self.write(logLoss: text, to: output) }
         if place.kind == .backup {
             Output.complain("only the store is saved, without keys and volumes")
         }
-        try SnapshotFile.restore(path, into: target + "/keyspace")
-        for lost in salvage.lost { write(lost, to: output) }
-        for lost in salvage.lostLeases {
-            Self.write(lostLease: lost.id, keys: lost.keys, to: output)
-        }
-        write(salvage.auth, to: output)
-        let isSnapshot = place.kind == .snapshot || place.kind == .backup
-        let counts =
-            isSnapshot
-            ? """
-              lost entries                    \(salvage.entriesLost.map { "\($0)" } ?? "unknown")
-              of these, keys are known of     \(salvage.lost.count)
-            """
-            : """
-              from pages that nothing led to  \(salvage.foundLoose)
-              from snapshot files             \(salvage.foundElsewhere)
-              lost changes                    \(salvage.lost.count)
-            """
+        let isComplete: Bool = rescue.isComplete && place.kind != .backup
+        folder.write(isComplete: isComplete, to: output)
+        var changes: Int = 0
+        try KeyspaceInspector(directory: target + "/keyspace").records { _ in changes += 1 }
+        write(salvage, changes: changes, revision: header.revision, path: path, to: output)
+        return isComplete
+    }
+
+    /// - Parameter salvage: nil if the state was rebuilt from the log.
+    private func write(
+        _ salvage: Salvage?, changes: Int, revision: Int64, path: String, to output: Output
+    ) {
+        let (loose, elsewhere): (Int, Int) = (
+            salvage?.foundLoose ?? 0, salvage?.foundElsewhere ?? 0
+        )
+        let lost: Int = salvage?.lost.count ?? 0
+        let isSnapshot: Bool = place.kind == .snapshot || place.kind == .backup
+        let entriesLost: UInt64? = isSnapshot ? salvage?.entriesLost : UInt64(lost)
+        let counts: String =
+            if isSnapshot {
+                """
+                  lost entries                    \(entriesLost.map { "\($0)" } ?? "unknown")
+                  of these, keys are known of     \(lost)
+                """
+            } else if salvage == nil {
+                """
+                  rebuilt from                    the log
+                  lost changes                    0
+                """
+            } else {
+                """
+                  from pages that nothing led to  \(loose)
+                  from snapshot files             \(elsewhere)
+                  lost changes                    \(lost)
+                """
+            }
         output.line(
             """
-            repaired  \(salvage.records) changes up to revision \(salvage.header.revision)
+            repaired  \(changes) changes up to revision \(revision)
             \(counts)
               written to                      \(path)
             next: martlet store snapshot restore \(path) --data-dir NEW-DIR
             """,
             [
-                "part": "repaired", "changes": .integer(Int64(salvage.records)),
-                "revision": .integer(salvage.header.revision),
-                "foundLoose": .integer(Int64(salvage.foundLoose)),
-                "foundElsewhere": .integer(Int64(salvage.foundElsewhere)),
-                "lost": .integer(Int64(salvage.lost.count)),
-                "entriesLost": isSnapshot
-                    ? salvage.entriesLost.map { .integer(Int64($0)) } ?? .null
-                    : .integer(Int64(salvage.lost.count)),
-                "path": .string(path),
+                "part": "repaired", "changes": .integer(Int64(changes)),
+                "revision": .integer(revision), "foundLoose": .integer(Int64(loose)),
+                "foundElsewhere": .integer(Int64(elsewhere)), "lost": .integer(Int64(lost)),
+                "entriesLost": entriesLost.map { .unsigned($0) } ?? .null, "path": .string(path),
             ])
     }
 
-    private func repairEtcd(to output: Output) throws {
-        try EtcdFile.requireStopped(place.file)
-        let rescue: EtcdRescue =
-            try place.rescueIfDamaged() ?? EtcdRescue(place, fault: nil, trustsZeros: true)
-        place.noteEtcdWrites(after: rescue.root.appliedIndex)
-        try EtcdRescueReport(rescue: rescue, place: place).repair(into: target, to: output)
+    static func write(logLoss text: String, to output: Output) {
+        output.line("lost      \(text)", ["part": "lostEntries", "reason": .string(text)])
     }
 
     static func write(lostLease id: Int64, keys: Int, to output: Output) {
@@ -93,7 +124,7 @@ struct RepairReport {
                 "the newest users and roles: those of \(path) take their place", .string(path)
             )
         case .lost:
-            (text, file) = ("users and roles, if there were any: nobody is asked for a name", .null)
+            (text, file) = ("users and roles, if there were any", .null)
         }
         output.line("lost      \(text)", ["part": "lostAuth", "from": file])
     }

@@ -14,11 +14,20 @@ struct EtcdHistory {
         var hasAllLeaves: Bool
     }
 
-    let evidence: Evidence
+    /// How far a key's newest record can be relied on.
+    enum Trust {
+        case certain
+        /// The key exists, but may have a newer value.
+        case outdated
+        /// The key may have been deleted, or the record's bytes may be wrong.
+        case doubtful
+    }
+
+    private(set) var evidence: Evidence
     /// In order.
     private(set) var records: [EtcdRecord] = []
-    /// The losses whose keys are not known.
-    private var holes: [EtcdLoss] = []
+    /// In order.
+    private(set) var losses: [EtcdLoss] = []
     /// The newest revision that is known to have existed.
     private(set) var revision: Int64 = 1
     /// In key order, each with its places in `records`.
@@ -28,13 +37,10 @@ struct EtcdHistory {
     /// The size of a page, if some page holds garbage. Unlike zeros, garbage cannot be recognized
     /// within a value, so every value that spans pages may be wrong.
     var garbledPageBytes: Int?
-    /// The keys that entries of the log may have changed after the database was last written.
-    private var unsavedKeys: [KeyRange] = []
-    private var hasUnsavedRevocation: Bool = false
-    private var unsavedLoss: EtcdLoss?
-
-    /// In order.
-    var losses: [EtcdLoss] { holes + [unsavedLoss].compactMap { $0 } }
+    /// Whether some changes from the log have revisions that etcd did not give them.
+    private(set) var hasNewRevisions: Bool = false
+    /// What the log says about the keys that the database leaves in doubt.
+    private var verdicts: [Bytes: Trust] = [:]
 
     init(_ tree: EtcdKeyTree, _ sweep: EtcdPageSweep, _ evidence: Evidence) {
         self.evidence = evidence
@@ -70,6 +76,10 @@ struct EtcdHistory {
         records.removeAll {
             $0.key.isEmpty || $0.origin != .tree && $0.position < compacted[$0.key] ?? .first
         }
+        groupByKey()
+    }
+
+    private mutating func groupByKey() {
         keys = Dictionary(grouping: records.indices) { records[$0].key }
             .map { ($0.key, $0.value) }.sorted { isOrderedBefore($0.key, $1.key) }
     }
@@ -87,24 +97,66 @@ struct EtcdHistory {
             end != .end && !isSeam && end > EtcdPosition(revision: evidence.compactRevision + 1)
         if evidence.hasAllLeaves, !isNamed, !isSkipped { return }
         let isCertain: Bool = isNamed || isSkipped && evidence.isNewest
-        if !isCertain, !isSkipped, end != .end, let last = holes.last, !last.isCertain,
+        if !isCertain, !isSkipped, end != .end, let last = losses.last, !last.isCertain,
             gap.contains(last.range.lowerBound)
         {
-            holes[holes.count - 1].range = last.range.lowerBound..<end
+            losses[losses.count - 1].range = last.range.lowerBound..<end
         } else {
-            holes.append(
+            losses.append(
                 EtcdLoss(range: start..<end, isCertain: isCertain, hasExactStart: isNamed))
         }
     }
 
-    /// Takes note of writes that only etcd's log has.
-    mutating func note(unsaved entries: [Described]) {
-        guard !entries.isEmpty, holes.last?.range.upperBound != .end else { return }
-        unsavedKeys = entries.flatMap(\.writes).map(\.range)
-        hasUnsavedRevocation = entries.contains { $0.writes.isEmpty }
-        unsavedLoss = EtcdLoss(
-            range: EtcdPosition(revision: revision + 1) ..< .end, isCertain: false,
-            hasExactStart: false)
+    /// Takes note that etcd may have made changes after the last known one.
+    mutating func openEnd() {
+        guard losses.last?.range.upperBound != .end else { return }
+        let range: Range<EtcdPosition> = EtcdPosition(revision: revision + 1) ..< .end
+        losses.append(EtcdLoss(range: range, isCertain: false, hasExactStart: false))
+    }
+
+    /// Puts replayed changes in the place of some revisions, before which nothing is lost.
+    ///
+    /// - Parameters:
+    ///   - isEnd: whether they are the last ones that etcd made.
+    ///   - target: the newest compaction that the replay met, or 0.
+    mutating func replace(
+        _ revisions: Range<Int64>, with replayed: [EtcdRecord], isEnd: Bool,
+        compactedTo target: Int64
+    ) {
+        let next = EtcdPosition(revision: revisions.upperBound)
+        records =
+            records.filter { $0.position.revision < revisions.lowerBound } + replayed
+            + records.filter { $0.position >= next }
+        revision = max(revision, next.revision - 1)
+        losses = losses.filter { !isEnd && $0.range.upperBound > next }
+        if let first = losses.first, first.range.lowerBound < next {
+            losses[0] = EtcdLoss(
+                range: next..<first.range.upperBound, isCertain: false, hasExactStart: false)
+        }
+        if isEnd { doubtsAll = false }
+        groupByKey()
+        // The replay has made again what compactions had removed.
+        let compacted: Int64 = max(evidence.compactRevision, target)
+        (evidence.compactRevision, evidence.finishedRevision) = (compacted, compacted)
+        var removed: Set<Int> = []
+        for (_, places) in keys {
+            let old: [Int] = places.prefix { records[$0].position.revision <= compacted }
+            guard let last = old.last else { continue }
+            let isGone: Bool = records[last].isDelete && records[last].position.revision < compacted
+            removed.formUnion(old.dropLast(isGone ? 0 : 1))
+        }
+        records = records.indices.filter { !removed.contains($0) }.map { records[$0] }
+        groupByKey()
+    }
+
+    /// Takes what the log says about single keys. The changes follow all others.
+    mutating func settle(_ verdicts: [Bytes: Trust], adding changes: [EtcdRecord]) {
+        self.verdicts = verdicts
+        guard let last = changes.last else { return }
+        hasNewRevisions = true
+        records += changes
+        revision = last.position.revision
+        groupByKey()
     }
 
     /// Whether each key's changes above the compact revision follow from one another.
@@ -129,33 +181,50 @@ struct EtcdHistory {
         }
     }
 
-    /// Whether the key of one of the `newest` records may really have had another state then.
-    func mayBeStale(_ record: EtcdRecord, at revision: Int64) -> Bool {
-        if doubtsAll || record.origin == .fragment { return true }
-        if let garbledPageBytes, record.spansPages(of: garbledPageBytes) { return true }
-        if revision == 0,
-            hasUnsavedRevocation && record.lease != 0
-                || unsavedKeys.contains(where: { $0.contains(record.key) })
-        {
-            return true
-        }
-        // A free page can hold a key whose deletion has been compacted away.
-        if record.origin == .looseLeaf,
-            !evidence.isNewest || record.position.revision <= evidence.compactRevision
-        {
-            return true
-        }
+    func hasDoubtfulBytes(_ record: EtcdRecord) -> Bool {
+        guard record.origin != .log else { return false }
+        return doubtsAll || record.origin == .fragment
+            || garbledPageBytes.map(record.spansPages) == true
+    }
+
+    /// Whether the record may be wrong, or of a key whose deletion has been compacted away, as a
+    /// free page can hold.
+    private func isDoubtful(_ record: EtcdRecord) -> Bool {
+        hasDoubtfulBytes(record)
+            || record.origin == .looseLeaf
+                && (!evidence.isNewest || record.position.revision <= evidence.compactRevision)
+    }
+
+    /// The first revision at which the database may be wrong or lack a change, if there is one.
+    var firstDoubt: Int64? {
+        [losses.first?.range.lowerBound, records.first(where: isDoubtful)?.position]
+            .compactMap { $0?.revision }.min()
+    }
+
+    /// The same for the key of one of the `newest` records.
+    func firstDoubt(about record: EtcdRecord) -> Int64? {
+        if isDoubtful(record) { return record.position.revision }
         // A change that has outlived a compaction was its key's last one up to that revision.
         let safe = max(record.position, EtcdPosition(revision: evidence.finishedRevision + 1))
-        let next: Int = holes.firstPlace { $0.range.upperBound > safe }
-        return next < holes.count
-            && (revision == 0 || holes[next].range.lowerBound.revision <= revision)
+        let next: Int = losses.firstPlace { $0.range.upperBound > safe }
+        return next < losses.count ? losses[next].range.lowerBound.revision : nil
+    }
+
+    /// For a key's last record of all.
+    func trust(_ record: EtcdRecord) -> Trust {
+        verdicts[record.key] ?? (firstDoubt(about: record) == nil ? .certain : .doubtful)
+    }
+
+    /// Whether the key of one of the `newest` records may really have had another state then.
+    func mayBeStale(_ record: EtcdRecord, at revision: Int64) -> Bool {
+        if revision == 0 { return trust(record) != .certain }
+        return firstDoubt(about: record).map { $0 <= revision } ?? false
     }
 }
 
 extension Array {
     /// The first index from which `holds` is true of all elements, by binary search.
-    fileprivate func firstPlace(where holds: (Element) -> Bool) -> Int {
+    func firstPlace(where holds: (Element) -> Bool) -> Int {
         var (low, high): (Int, Int) = (0, count)
         while low < high {
             let middle: Int = (low + high) / 2

@@ -40,10 +40,12 @@ extension EtcdPosition {
     }
 }
 
-/// One change in etcd's file. Its value stays in the file.
+/// One change in etcd's file. Its value stays in the file, unless it comes from the log.
 struct EtcdRecord {
     /// Where a record was found, from the most to the least trustworthy.
     enum Origin: Comparable {
+        /// Made from an entry of the log, which has a checksum.
+        case log
         case tree
         /// On an intact leaf that no branch leads to. The leaf may be a free page.
         case looseLeaf
@@ -63,6 +65,10 @@ struct EtcdRecord {
     /// Offsets in the file.
     private(set) var value: Range<Int> = 0..<0
     private(set) var end: Int = 0
+    /// The value of a put that comes from the log.
+    private(set) var loggedValue: Bytes?
+
+    var valueBytes: Int { loggedValue?.count ?? value.count }
 
     /// Whether the value reaches beyond the page on which its length is written.
     func spansPages(of pageBytes: Int) -> Bool {
@@ -95,6 +101,22 @@ struct EtcdRecord {
         end = offset + fields.at
     }
 
+    init(deleting key: Bytes, at position: EtcdPosition) {
+        (self.position, isDelete, origin) = (position, true, .log)
+        self.key = key
+    }
+
+    /// - Parameter old: the key's last put, if the key exists.
+    init(
+        putting key: Bytes, _ value: Bytes, lease: Int64, at position: EtcdPosition,
+        over old: EtcdRecord?
+    ) {
+        (self.position, isDelete, origin) = (position, false, .log)
+        (self.key, self.lease, loggedValue) = (key, lease, value)
+        createRevision = old?.createRevision ?? position.revision
+        version = (old?.version ?? 0).saturatingAdd(1)
+    }
+
     func keyValue(_ value: Bytes) -> KeyValue {
         KeyValue(
             key: key, value: value, createRevision: createRevision, modRevision: position.revision,
@@ -104,7 +126,7 @@ struct EtcdRecord {
     var change: KeyspaceInspector.Change {
         var change = KeyspaceInspector.Change(keyValue([]))
         (change.sub, change.isDelete) = (UInt32(position.sub), isDelete)
-        change.valueBytes = value.count
+        change.valueBytes = valueBytes
         return change
     }
 

@@ -12,34 +12,34 @@ extension EtcdRescue {
     ]
 
     /// A history with holes would give watches and old reads wrong answers, so it is compacted.
-    var keepsHistory: Bool { history.losses.isEmpty && history.isConsistent }
-
-    /// The leases that are readable.
-    var leases: Set<Int64> {
-        Set(root.buckets["lease", default: [:]].keys.map { Int64(bitPattern: $0.bigEndian(at: 0)) })
-    }
-
-    /// Whether authentication was on, but nobody could administer the store any more.
-    var hasLostRootUser: Bool {
-        root["auth", "authEnabled"] == [1] && root["authUsers", "root"] == nil
+    var keepsHistory: Bool {
+        history.losses.isEmpty && !history.hasNewRevisions && history.isConsistent
     }
 
     /// `path` must not exist. Returns how many changes it has.
+    ///
+    /// - Parameter omitted: keys to leave out, along with the whole history.
     @discardableResult
-    func writeSnapshot(to path: String, keepsAlarms: Bool) throws -> Int {
+    func writeSnapshot(to path: String, keepsAlarms: Bool, without omitted: Set<Bytes> = []) throws
+        -> Int
+    {
         var (root, records): (EtcdRoot, [EtcdRecord]) = (root, history.records)
         if root["meta", "consistent_index"] == nil {
             root["meta", "consistent_index"] = [0, 0, 0, 0, 0, 0, 0, 1]
             root["meta", "term"] = [0, 0, 0, 0, 0, 0, 0, 1]
             root["meta", "storageVersion"] = Bytes("3.6.0".utf8)
         }
-        if !keepsHistory {
-            records = state().sorted { $0.position < $1.position }
+        var compacted: Int64 = history.evidence.compactRevision
+        if !keepsHistory || !omitted.isEmpty {
+            records = state().filter { !omitted.contains($0.key) }
+                .sorted { $0.position < $1.position }
+            compacted = history.revision
+        }
+        if compacted > root.compactRevision || !keepsHistory {
             for name in ["finishedCompactRev", "scheduledCompactRev"] {
-                root["meta", name] = EtcdPosition(revision: history.revision).bytes
+                root["meta", name] = EtcdPosition(revision: compacted).bytes
             }
         }
-        if hasLostRootUser { root["auth", "authEnabled"] = [0] }
         if !keepsAlarms { root.buckets["alarm"] = nil }
         let writer = try BoltWriter(path)
         let names: [String] = Set(Self.bucketNames).union(root.buckets.keys)
@@ -58,7 +58,7 @@ extension EtcdRescue {
     }
 
     private func write(_ records: [EtcdRecord], to writer: BoltWriter) throws {
-        let leases: Set<Int64> = leases
+        let leases: Set<Int64> = root.leases
         for record in records {
             var found: KeyValue = try keyValue(record)
             if !leases.contains(found.lease) { found.lease = 0 }

@@ -3,14 +3,24 @@ import Bolt
 import EtcdAPI
 import Keyspace
 
-/// All that is readable of a database of etcd. It keeps the keys in memory, but not the values.
+/// All that is readable of a database of etcd, and of the log beside it. It keeps the keys and the
+/// log in memory, but not the database's values.
 struct EtcdRescue {
     let file: BoltPages
-    private(set) var root: EtcdRoot
-    private(set) var history: EtcdHistory
+    var root: EtcdRoot
+    var history: EtcdHistory
     private(set) var damage: [EtcdDamage] = []
     /// Whether `root` is known to be the list of buckets that etcd wrote last.
     let isRootExact: Bool
+    /// Whether `root` has all users and roles as etcd had them last.
+    var knowsUsers: Bool = false
+    /// Whether `root` says rightly if authentication was on then.
+    var knowsAuthSwitch: Bool = false
+    /// What may be missing because of the log.
+    var logLoss: String?
+    /// The last revision that the log's replay has made; nil without one.
+    var replayedRevision: Int64?
+    var changesFromLog: Int = 0
 
     /// Whether any page that the database uses is damaged. It needs little memory.
     static func isNeeded(for file: BoltPages, hasRightHash: Bool) -> Bool {
@@ -47,21 +57,25 @@ struct EtcdRescue {
             compactRevision: root.compactRevision, finishedRevision: root.finishedRevision,
             isNewest: choice.isNewest, hasAllLeaves: choice.hasAllLeaves(sweep, file))
         history = EtcdHistory(choice.tree, sweep, evidence)
-        if !isRootExact || root.damagedBuckets.contains("lease") { adopt(leases: sweep.leases) }
         damage = Self.frameDamage(file, hasRoot: named != nil) + root.damage + choice.damage
         let isGarbled: Bool = damage.compactMap(\.offset).contains { offset in
             file.bytes(ofPage: offset / file.pageBytes).map { !$0.isBlank($0.indices) } ?? false
         }
         if isGarbled { history.garbledPageBytes = file.pageBytes }
-        history.note(unsaved: place.etcdWrites(after: root.appliedIndex) ?? [])
         var fault: String? = fault
         if choice.tree.gaps.isEmpty, !history.isConsistent {
             fault = fault ?? "the changes of a key do not follow from one another"
             history.doubtsAll = true
         }
-        guard let fault else { return }
-        if damage.isEmpty { history.doubtsAll = true }
-        damage.append(EtcdDamage(reason: fault, held: "a part of the database"))
+        if let fault {
+            if damage.isEmpty { history.doubtsAll = true }
+            damage.append(EtcdDamage(reason: fault, held: "a part of the database"))
+        }
+        let isRootCurrent: Bool = isRootExact || choice.isNewest
+        knowsUsers = isRootCurrent && root.wholeAuth != nil
+        knowsAuthSwitch = isRootCurrent && root.isAuthEnabled != nil
+        if place.kind == .etcdDirectory { try takeLog(of: place) }
+        if !isRootExact || root.damagedBuckets.contains("lease") { adopt(leases: sweep.leases) }
     }
 
     /// A lease on a free page may have been revoked, but then its keys were deleted with it.
@@ -86,9 +100,12 @@ struct EtcdRescue {
         return found.compactMap { $0 }
     }
 
-    func keyValue(_ record: EtcdRecord) throws -> KeyValue {
-        record.keyValue(try file.read(record.value))
+    /// Reads a record's value.
+    var value: (EtcdRecord) throws -> Bytes {
+        { [file] record in try record.loggedValue ?? file.read(record.value) }
     }
+
+    func keyValue(_ record: EtcdRecord) throws -> KeyValue { record.keyValue(try value(record)) }
 
     /// The keys that exist at a revision, or at the end for 0.
     func state(_ range: KeyRange = .all, at revision: Int64 = 0) -> [EtcdRecord] {

@@ -1,7 +1,9 @@
 import Basics
 import Bolt
 import Documents
+import EtcdAPI
 import EtcdMessages
+import Keyspace
 
 /// A damaged place in etcd's file.
 struct EtcdDamage {
@@ -85,6 +87,49 @@ struct EtcdRoot {
     subscript(bucket: String, key: String) -> Bytes? {
         get { buckets[bucket]?[Bytes(key.utf8)] }
         set { buckets[bucket, default: [:]][Bytes(key.utf8)] = newValue }
+    }
+
+    subscript(lease id: Int64) -> Bytes? {
+        get { buckets["lease"]?[Self.key(ofLease: id)] }
+        set { buckets["lease", default: [:]][Self.key(ofLease: id)] = newValue }
+    }
+
+    private static func key(ofLease id: Int64) -> Bytes {
+        var writer = ByteWriter()
+        writer.writeBigEndian(UInt64(bitPattern: id))
+        return writer.bytes
+    }
+
+    /// The leases that are readable.
+    var leases: Set<Int64> {
+        Set(buckets["lease", default: [:]].keys.map { Int64(bitPattern: $0.bigEndian(at: 0)) })
+    }
+
+    /// Nil if some are lost.
+    var alarms: Set<EtcdGate.Alarm>? {
+        guard !damagedBuckets.contains("alarm") else { return nil }
+        return try? Set(buckets["alarm", default: [:]].keys.map { try EtcdGate.Alarm(stored: $0) })
+    }
+
+    /// Nil if that is lost.
+    var isAuthEnabled: Bool? {
+        if let flag = self["auth", "authEnabled"] { return flag != [0] }
+        return keys == nil || damagedBuckets.contains("auth") ? nil : false
+    }
+
+    /// The users and roles that are readable.
+    var auth: AuthState { (try? EtcdDatabase.auth(in: buckets, "")) ?? AuthState() }
+
+    /// Nil if some users or roles are lost.
+    var wholeAuth: AuthState? {
+        guard keys != nil, damagedBuckets.isDisjoint(with: EtcdDatabase.authBuckets) else {
+            return nil
+        }
+        return try? EtcdDatabase.auth(in: buckets, "")
+    }
+
+    mutating func store(_ auth: AuthState) {
+        buckets.merge(EtcdDatabase.buckets(of: auth)) { $1 }
     }
 
     private func number(_ bucket: String, _ key: String) -> UInt64 {

@@ -1,4 +1,4 @@
-import Basics
+package import Basics
 import LMDB
 
 extension StateView {
@@ -48,7 +48,7 @@ extension StateView {
 
 extension Compare {
     /// A missing key has version, revisions and lease 0, and satisfies no comparison of values.
-    fileprivate var holdsForMissing: Bool {
+    package var holdsForMissing: Bool {
         switch target {
         case .version(let wanted), .createRevision(let wanted), .modRevision(let wanted),
             .lease(let wanted):
@@ -60,13 +60,24 @@ extension Compare {
     fileprivate func holds(
         _ entry: IndexEntry, _ view: StateView
     ) throws(KeyspaceError) -> Bool {
+        try holds(
+            version: entry.version, createRevision: entry.createRevision,
+            modRevision: entry.revision, lease: entry.lease
+        ) { () throws(KeyspaceError) in try view.value(of: entry) }
+    }
+
+    /// For a key that exists. Its value is read only for a comparison of values.
+    package func holds<Failure: Error>(
+        version: Int64, createRevision: Int64, modRevision: Int64, lease: Int64,
+        value read: () throws(Failure) -> Bytes
+    ) throws(Failure) -> Bool {
         switch target {
-        case .version(let wanted): return relation.holds(entry.version, wanted)
-        case .createRevision(let wanted): return relation.holds(entry.createRevision, wanted)
-        case .modRevision(let wanted): return relation.holds(entry.revision, wanted)
-        case .lease(let wanted): return relation.holds(entry.lease, wanted)
+        case .version(let wanted): return relation.holds(version, wanted)
+        case .createRevision(let wanted): return relation.holds(createRevision, wanted)
+        case .modRevision(let wanted): return relation.holds(modRevision, wanted)
+        case .lease(let wanted): return relation.holds(lease, wanted)
         case .value(let wanted):
-            let value = try view.value(of: entry)
+            let value = try read()
             switch relation {
             case .equal: return value == wanted
             case .notEqual: return value != wanted

@@ -1,0 +1,195 @@
+import Backup
+import Basics
+import Host
+import Keyspace
+import KeyspaceInspection
+import Raft
+import ReplicaCore
+import WriteAheadLog
+
+/// The newest state that Martlet's own files still give. For a replica that is an intact state with
+/// the log after it, and only failing that what is left of the keyspace.
+struct StoreRescue {
+    private let place: Place
+    private let scratch: String
+    /// A snapshot file in `scratch`.
+    private var file: String
+    private(set) var header: SnapshotHeader
+    /// Nil if the state was rebuilt from the log.
+    private(set) var salvage: Salvage?
+    /// What the log says is missing.
+    private(set) var losses: [String] = []
+    /// Entries after the state that could not be applied, or may never have been committed.
+    private var unapplied: [Entry] = []
+
+    var isComplete: Bool { losses.isEmpty && salvage?.isComplete != false }
+
+    /// - Parameter damaged: called with the damaged places of a snapshot file.
+    init(_ place: Place, scratch: String, damaged: (SnapshotSurvey.Damage) -> Void) throws {
+        (self.place, self.scratch) = (place, scratch)
+        let intact: String = scratch + "/intact.snapshot"
+        var first: Result<Salvage, any Error>
+        do { first = .success(try place.salvage(to: intact, damaged: damaged)) } catch {
+            first = .failure(error)
+        }
+        let found: Salvage? = try? first.get()
+        let isSynced: Bool = (try? BootMark.isTrusted(directory: place.keyspacePath)) == true
+        guard place.kind == .replica, !place.isLive || found?.isComplete != true else {
+            (file, header, salvage) = (intact, try first.get().header, found)
+            return
+        }
+        let log: ReplicaLog? = try? ReplicaLog.scan(place.path + "/log", .goOn)
+        let rebuild = Rebuild(place: place, log: log, keyspace: found?.header, scratch: scratch)
+        let isSound: Bool = found?.isComplete == true && isSynced
+        let isNeeded: Bool = !isSound || rebuild.lastIndex > found?.header.index ?? 0
+        let rebuilt: SnapshotHeader? =
+            isNeeded ? try rebuild.run(sound: isSound ? intact : nil) : nil
+        if let rebuilt, rebuilt.index >= found?.header.index ?? 0,
+            rebuilt.revision >= found?.header.revision ?? 0
+        {
+            (file, header) = (rebuild.path, rebuilt)
+        } else {
+            if rebuilt != nil {
+                first = .success(try place.salvage(to: intact, also: rebuild.path))
+            }
+            (file, header, salvage) = (intact, try first.get().header, try first.get())
+            if !isSynced {
+                losses.append("any pages that the keyspace had not written to the disk")
+            }
+        }
+        note(log, commit: rebuild.commit)
+    }
+
+    private mutating func note(_ log: ReplicaLog?, commit: UInt64) {
+        let index: UInt64 = header.index
+        unapplied = (log?.entries ?? []).filter { $0.index > index }
+        let isRead: Bool = log?.scan?.isMissingNothing(ifApplied: index) == true
+        if log?.scan?.segments.isEmpty != false || log?.damage.isEmpty == false && !isRead {
+            losses.append("any writes after entry \(index): the log is damaged or missing")
+        } else if commit > index {
+            losses.append("the writes of entries \(index + 1) to \(commit) of the log")
+        } else if unapplied.map({ Described($0) }).contains(where: {
+            $0.isWrite || $0.type == "auth"
+        }) {
+            losses.append("perhaps the entries after \(index), which are not known to be committed")
+        }
+    }
+
+    /// Writes the snapshot files.
+    func save(in folder: inout RepairFolder) throws {
+        let commands: [Command] = unapplied.compactMap {
+            $0.kind == .normal ? try? Command(decoding: $0.payload).unstamped : nil
+        }
+        let mayBeClosed: Bool =
+            salvage?.auth ?? .whole != .whole
+            || commands.contains { if case .auth(.enable) = $0 { true } else { false } }
+        guard mayBeClosed || !commands.isEmpty || salvage?.doubtful.isEmpty == false else {
+            return try Files.rename(file, to: folder.result)
+        }
+        try SnapshotFile.restore(file, into: scratch + "/edited", isSynced: false)
+        let keyspace = try Keyspace.open(directory: scratch + "/edited")
+        defer { keyspace.stop() }
+        func apply(_ commands: [Command]) throws {
+            if commands.isEmpty { return }
+            let first: UInt64 = keyspace.appliedIndex + 1
+            _ = try keyspace.apply(
+                zip(first..., commands).map {
+                    AppliedEntry(index: $0, term: keyspace.appliedTerm, command: $1)
+                })
+        }
+        func save(to path: String) throws {
+            let stream: SnapshotStream = try keyspace.snapshot(
+                clusterID: header.clusterID, createdMilliseconds: header.createdMilliseconds)
+            try SnapshotFile.save(stream, to: path)
+        }
+        if mayBeClosed { try apply(try folder.close(keyspace.auth.state).map(Command.auth)) }
+        folder.doubtful = try Set((salvage?.doubtful ?? []) + deleted(by: commands, in: keyspace))
+            .sorted(by: isOrderedBefore)
+        if !folder.doubtful.isEmpty {
+            try save(to: folder.withDoubtful)
+            try apply(
+                folder.doubtful.map {
+                    .transaction(
+                        TransactionRequest(success: [.deleteRange(DeleteRangeRequest(.key($0)))]))
+                })
+            try apply([.compact(keyspace.revision)])
+            while try keyspace.compactStep() {}
+        }
+        try save(to: folder.result)
+    }
+
+    /// The keys that these commands could delete.
+    private func deleted(by commands: [Command], in keyspace: Keyspace) throws -> [Bytes] {
+        var keys: [Bytes] = []
+        for write in unapplied.flatMap({ Described($0).writes }) where write.value == nil {
+            var request = RangeRequest(write.range)
+            request.keysOnly = true
+            keys += try keyspace.range(request).get().keyValues.map(\.key)
+        }
+        for case .leaseRevoke(let id) in commands {
+            keys += (try? keyspace.lease(id, keys: true).get().keys) ?? []
+        }
+        return keys
+    }
+}
+
+/// Applies a replica's log to the newest of its states that is intact.
+private struct Rebuild {
+    let place: Place
+    /// All that is readable, with gaps.
+    let log: ReplicaLog?
+    /// What the keyspace says of itself, damaged or not.
+    let keyspace: SnapshotHeader?
+    let scratch: String
+
+    var path: String { scratch + "/rebuilt.snapshot" }
+    var commit: UInt64 {
+        max(log?.hardState.commit ?? 0, log?.mark.index ?? 0, keyspace?.index ?? 0)
+    }
+    var lastIndex: UInt64 { max(log?.entries.last?.index ?? 0, commit) }
+
+    /// Nil if there is no state to begin with.
+    ///
+    /// - Parameter sound: a snapshot file of the keyspace, if that is intact.
+    func run(sound: String?) throws -> SnapshotHeader? {
+        let folder: String = scratch + "/rebuilt"
+        let base: SnapshotHeader? = try restoreNewest(sound, into: folder)
+        guard base != nil || log?.entries.first?.index == 1 else { return nil }
+        try Files.makeDirectories(folder)
+        let state = try Keyspace.open(directory: folder)
+        defer { state.stop() }
+        let index: UInt64 = state.appliedIndex
+        let readable: [Entry] =
+            (try? ReplicaLog.scan(place.path + "/log", behind: index))?.entries ?? []
+        let known: SnapshotHeader? = [base, keyspace].compactMap { $0 }.max { $0.index < $1.index }
+        let limit: UInt64 = known.map(isOnlyVoter) == true ? .max : commit
+        let entries: [Entry] = zip((index + 1)..., readable.filter { $0.index > index })
+            .prefix { $0 == $1.index && $0 <= limit }.map { $1 }
+        var replay = Replay(state, goal: .everything)
+        try replay.take(entries, from: place.path + "/log")
+        try replay.finish()
+        let stream: SnapshotStream = try state.snapshot(
+            clusterID: log?.clusterID ?? 0, createdMilliseconds: WallTime.nowMilliseconds())
+        return try SnapshotFile.save(stream, to: path)
+    }
+
+    private func restoreNewest(_ sound: String?, into folder: String) throws -> SnapshotHeader? {
+        let files: [String] =
+            Source.files(in: place.path + "/snapshots", suffix: ".snapshot")
+            + [sound].compactMap { $0 }
+        let states: [(path: String, index: UInt64)] = files.compactMap { path in
+            (try? SnapshotFile.header(path)).map { (path, $0.index) }
+        }
+        for state in states.sorted(by: { $0.index > $1.index })
+        where (try? SnapshotFile.verify(state.path)) != nil {
+            return try SnapshotFile.restore(state.path, into: folder, isSynced: false)
+        }
+        return nil
+    }
+
+    /// The only voter commits every entry of its log at its next start.
+    private func isOnlyVoter(since state: SnapshotHeader) -> Bool {
+        (try? ClusterMembers(decoding: state.membership))?.membership.allVoters.count == 1
+            && log?.entries.contains { $0.index > state.index && $0.kind != .normal } == false
+    }
+}
