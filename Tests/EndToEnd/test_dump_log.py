@@ -202,6 +202,9 @@ class LogTests(unittest.TestCase):
         load.run(200)
         put(self.etcd, "/old", "kept")
         self.cut_log()
+        # Otherwise nothing tells if a lease that the log grants later was there before.
+        for number in range(1, 50):
+            attempt(self.etcd, "lease/revoke", ID=number)
         load.run(60)
         load.compact()
         load.run(60)
@@ -244,8 +247,11 @@ class LogTests(unittest.TestCase):
         truth = served(self.etcd)
         database = self.stop()
         self.assert_complete(database.without(database.leaves[-3:]), truth)
+        # Without any of the database, nothing shows that etcd accepted the log's requests.
         self.assertEqual(self.repair(database.bytes[:2 * PAGE]), PARTIAL)
-        self.assertEqual(len(self.assert_nothing_invented(truth)), 60)
+        self.assertEqual(saved(self.result), {})
+        self.assertEqual(set(saved(self.etcd.path("saved/with-doubtful-keys.snapshot"))),
+                         {encoded(f"/after/{number}") for number in range(60)})
 
     def test_the_only_member_commits_its_whole_log(self):
         self.start(flags=["--backend-batch-interval", "1h"])
