@@ -97,7 +97,9 @@ package struct ChildProcess {
         // The folder may have been removed since: its replica comes back as one that lost it.
         try Files.ensureDirectory(Files.folder(of: logPath), mode: 0o700)
         var launch = ChildLaunch([program] + arguments)
-        launch.variables = (role == .agent ? AllocatorProfile.idle : .standard).variables
+        let profile: AllocatorProfile =
+            role == .agent ? .idle : role == .network ? .compact : .standard
+        launch.variables = profile.variables
         launch.variables += variables
         launch.fourthDescriptor = ends[1]
         let child: pid_t
