@@ -140,13 +140,28 @@ public struct GRPCRouter: HTTPHandler {
             }
         }
         guard let (method, metrics) = methods[head.path] else {
-            let status = GRPCStatus(.unimplemented, unimplementedText(head.path))
-            return { stream in
-                stream.respond(
-                    status: 200, headers: grpcResponseHeaders, body: nil, trailers: status.trailers)
-                return IgnoringReceiver(stream)
-            }
+            return refusal(GRPCStatus(.unimplemented, unimplementedText(head.path)))
         }
+        let begin: HTTPRequestBeginning = beginning(of: method, metrics, head)
+        guard let text: String = head.headers.first("grpc-timeout") else { return begin }
+        guard let timeout: TimeAmount = GRPCDeadline.timeout(text) else {
+            return refusal(
+                GRPCStatus(.internalError, "malformed grpc-timeout: \"\(text.prefix(20))\""))
+        }
+        return { GRPCDeadline(after: timeout, on: $0, begin) }
+    }
+
+    private func refusal(_ status: GRPCStatus) -> HTTPRequestBeginning {
+        { stream in
+            stream.respond(
+                status: 200, headers: grpcResponseHeaders, body: nil, trailers: status.trailers)
+            return IgnoringReceiver(stream)
+        }
+    }
+
+    private func beginning(
+        of method: Method, _ metrics: GRPCMethodMetrics?, _ head: HTTPRequestHead
+    ) -> HTTPRequestBeginning {
         let context = GRPCContext(head)
         let gate = gate.flatMap { $0.concerns(head.headers) ? $0 : nil }
         switch method {

@@ -47,12 +47,12 @@ final class GatewayReceiver: HTTPRequestReceiver {
         }
     }
 
-    /// What grpc-gateway hands on: a token, and what a client calls metadata itself.
+    /// What grpc-gateway hands on: a token, a timeout, and what a client calls metadata itself.
     private static func metadata(_ headers: HTTPHeaders) -> HTTPHeaders {
         let prefix = "grpc-metadata-"
         var metadata: HTTPHeaders = ["content-type": "application/grpc"]
         for field in headers {
-            if field.name == "authorization" {
+            if field.name == "authorization" || field.name == "grpc-timeout" {
                 metadata.add(field.name, field.value)
             } else if field.name.hasPrefix(prefix) {
                 metadata.add(String(field.name.dropFirst(prefix.count)), field.value)
