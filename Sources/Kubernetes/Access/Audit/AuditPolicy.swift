@@ -1,6 +1,7 @@
 public import Basics
 public import Documents
 public import Identity
+import Objects
 
 /// An `audit.k8s.io/v1` Policy: the first matching rule decides what is logged of a request.
 public struct AuditPolicy: Sendable {
@@ -37,33 +38,31 @@ public struct AuditPolicy: Sendable {
     }
 
     public init(_ json: JSON) throws(ConfigurationError) {
-        guard json["apiVersion"] == "audit.k8s.io/v1", json["kind"] == "Policy",
-            let list = json["rules"]?.arrayValue, !list.isEmpty
-        else {
-            throw ConfigurationError("expected an audit.k8s.io/v1 Policy with at least one rule")
+        guard json["apiVersion"] == "audit.k8s.io/v1", json["kind"] == "Policy" else {
+            throw ConfigurationError("expected `apiVersion: audit.k8s.io/v1` and `kind: Policy`")
+        }
+        guard let list = json["rules"]?.arrayValue, !list.isEmpty else {
+            throw ConfigurationError("a Policy needs at least one rule")
         }
         var shape: JSON = ["apiVersion": "", "kind": "", "rules": [], "omitManagedFields": false]
         shape["metadata"] = [:]
         try Self.check(json, "policy", lists: ["omitStages"], others: shape)
+        try Self.checkStages(of: json, "omitStages")
         for (index, rule) in list.enumerated() {
             let place = "rules[\(index)]"
             shape = ["level": "", "resources": [], "omitManagedFields": false]
             try Self.check(rule, place, lists: Self.ruleLists, others: shape)
-            for entry in rule["resources"]?.elements ?? [] {
-                try Self.check(
-                    entry, place + ".resources", lists: ["resources", "resourceNames"],
-                    others: ["group": ""])
-            }
+            try Self.checkTargets(of: rule, place)
+            try Self.checkStages(of: rule, place + ".omitStages")
             guard let level = Level(rawValue: rule["level"]?.stringValue ?? "") else {
                 throw ConfigurationError(
                     "\(place).level must be None, Metadata, Request or RequestResponse")
             }
             let stages: [String] =
                 Self.strings(json, "omitStages") + Self.strings(rule, "omitStages")
-            for stage in stages where Stage(rawValue: stage) == nil {
-                throw ConfigurationError("omitStages: unknown stage \"\(stage)\"")
-            }
-            let omits: JSON? = rule["omitManagedFields"] ?? json["omitManagedFields"]
+            let omits: JSON? =
+                rule["omitManagedFields"].flatMap { $0.isNull ? nil : $0 }
+                ?? json["omitManagedFields"]
             rules.append(
                 (
                     rule,
@@ -110,6 +109,43 @@ public struct AuditPolicy: Sendable {
 
     private static func strings(_ json: JSON, _ key: String) -> [String] {
         json[key]?.elements.compactMap(\.stringValue) ?? []
+    }
+
+    private static func checkStages(of json: JSON, _ place: String) throws(ConfigurationError) {
+        for stage in strings(json, "omitStages") where Stage(rawValue: stage) == nil {
+            throw ConfigurationError("\(place): unknown stage \"\(stage)\"")
+        }
+    }
+
+    /// Refuses what kube-apiserver refuses: a rule that can match nothing, or not what it says.
+    private static func checkTargets(of rule: JSON, _ place: String) throws(ConfigurationError) {
+        let resources: [JSON] = rule["resources"]?.elements ?? []
+        for (index, entry) in resources.enumerated() {
+            let place: String = "\(place).resources[\(index)]"
+            try check(entry, place, lists: ["resources", "resourceNames"], others: ["group": ""])
+            let group: String = entry["group"]?.stringValue ?? ""
+            guard ["", "*"].contains(group) || NameRules.dnsSubdomain(group).isEmpty else {
+                throw ConfigurationError(
+                    "\(place).group: \"\(group)\" is not an API group; write its name in lower case"
+                        + " and without a version, or \"\" for the core group")
+            }
+            if !strings(entry, "resourceNames").isEmpty, strings(entry, "resources").isEmpty {
+                throw ConfigurationError("\(place).resourceNames needs at least one resource")
+            }
+        }
+        let paths: [String] = strings(rule, "nonResourceURLs")
+        for (index, path) in paths.enumerated() where path != "*" {
+            guard path.hasPrefix("/"), !path.dropLast().contains("*") else {
+                throw ConfigurationError(
+                    "\(place).nonResourceURLs[\(index)]: \"\(path)\" must begin with /, and may"
+                        + " have a * only at its end")
+            }
+        }
+        guard paths.isEmpty || resources.isEmpty && strings(rule, "namespaces").isEmpty else {
+            throw ConfigurationError(
+                "\(place): nonResourceURLs cannot be combined with resources or namespaces;"
+                    + " write two rules")
+        }
     }
 
     /// A misspelt condition would match every request. `others` has a value of each field's type.
