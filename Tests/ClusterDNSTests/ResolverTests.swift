@@ -188,7 +188,7 @@ struct ResolverTests {
 
     @Test func upstreamAddressesAreParsed() {
         let file = "#nameserver 192.0.2.9\nnameserver\t192.0.2.1\r\nnameserver ::1\nnameserver x"
-        let all = DNSUpstream.all(inResolverFile: file)
+        let all = DNSUpstream.ofHost { _ in file }
         #expect(all.map(\.description) == ["192.0.2.1:53", "[::1]:53"])
         #expect(all.compactMap { DNSUpstream($0.description) } == all)
         for text in ["", "host:53", "192.0.2.1:0", "192.0.2.1:65536", "[:1"] {

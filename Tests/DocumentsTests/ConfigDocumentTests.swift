@@ -12,7 +12,8 @@ struct ConfigDocumentTests {
         ("{\n\t\"a\": 1,\n\t\"a\": 2\n}", 3), ("\u{feff}a: 1\r\n\r\na: 1\r\n", 3),
     ])
     func aRepeatedKeyNamesItsLine(text: String, line: Int) throws {
-        let wide: Bytes = text.utf16.flatMap { [UInt8($0 & 255), UInt8($0 >> 8)] }
+        let marked = text.hasPrefix("\u{feff}") ? text : "\u{feff}" + text
+        let wide: Bytes = marked.utf16.flatMap { [UInt8($0 & 255), UInt8($0 >> 8)] }
         for bytes in [Bytes(text.utf8), wide] {
             #expect(problem(bytes).hasPrefix("line \(line): key \"a\" already set in map"))
             #expect(try ConfigDocument.parseLeniently(bytes).dropped == problem(bytes))
@@ -39,10 +40,17 @@ struct ConfigDocumentTests {
         #expect(try ConfigDocument.parse(Bytes(text.utf8)) == ["a": "x"])
     }
 
-    @Test func onlyCommentsMayBeInAnotherEncoding() throws {
-        let comment = Bytes("# caf".utf8) + [0xe9, 0x0a]
-        #expect(try ConfigDocument.parse(comment + Bytes("a: x".utf8)) == ["a": "x"])
-        #expect(problem(comment + Bytes("a: ".utf8) + [0xe9]) == "line 2: it is not UTF-8 text")
-        #expect(try ConfigDocument.parse(comment).isNull)
+    @Test func anotherEncodingIsNamedWithItsLine() {
+        let cause = "it is not UTF-8 text; save the file as UTF-8"
+        #expect(problem(Bytes("a: x\nb: caf".utf8) + [0xe9, 0x0a]) == "line 2: " + cause)
+        #expect(problem(Bytes("{\n\"a\": \"".utf8) + [0xe9, 0x22, 0x7d]) == "line 2: " + cause)
+        #expect(problem("a: x".utf8.flatMap { [$0, 0] }) == "line 1: " + cause)
+        #expect(
+            problem("a: x".utf8.reduce([0xff, 0xfe, 0, 0]) { $0 + [$1, 0, 0, 0] }).hasSuffix(cause))
+    }
+
+    @Test(arguments: ["", "# nothing\n", "\u{feff}", "---\n"])
+    func aFileWithoutContentIsNull(text: String) throws {
+        #expect(try ConfigDocument.parse(Bytes(text.utf8)).isNull)
     }
 }

@@ -40,7 +40,7 @@ struct HistoryTests {
         let object = try JSON.parse(json)
         let texts: [String] = [
             "\u{feff}---\r\n\(yaml)--- # next\n\(yaml)---\n# empty\n", "\(json)\n\(json)\n",
-            "%YAML 1.1\n---\n\(yaml)...\n\(yaml)", "kind: List\nitems: [\(json), \(json)]",
+            "%YAML 1.1\n---\n\(yaml)...\n---\n\(yaml)", "kind: List\nitems: [\(json), \(json)]",
             "\(json)\(json)", "\n\(json)\n  \(json)",
         ]
         for text in texts { #expect(try Manifests.parse(Bytes(text.utf8)) == [object, object]) }
@@ -49,7 +49,7 @@ struct HistoryTests {
         let error = #expect(throws: APIError.self) {
             try Manifests.parse(Bytes("\(yaml)---\na: b\nc: d: e\n".utf8))
         }
-        #expect(error?.message.hasPrefix("yaml: line 6:") == true)
+        #expect(error?.message.hasPrefix("line 6:") == true)
     }
 
     @Test func journalNamesAuthorsAndSkipsHeartbeats() throws {

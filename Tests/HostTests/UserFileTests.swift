@@ -3,26 +3,25 @@ import Host
 import Testing
 
 struct UserFileTests {
-    @Test func everyEncodingGivesTheSameText() {
-        let text = "name: caf\u{e9} \u{1f426}\r\n"
-        for marked in [text, "\u{feff}" + text] {
-            let little: Bytes = marked.utf16.flatMap { [UInt8($0 & 255), UInt8($0 >> 8)] }
-            let big: Bytes = marked.utf16.flatMap { [UInt8($0 >> 8), UInt8($0 & 255)] }
-            let wide: [Bytes] = [[0, 8, 16, 24], [24, 16, 8, 0]].map { (shifts: [UInt32]) in
-                marked.unicodeScalars.flatMap { scalar in
-                    shifts.map { UInt8(truncatingIfNeeded: scalar.value >> $0) }
-                }
-            }
-            for bytes in [Bytes(marked.utf8), little, big] + wide {
-                #expect(UserFile.utf8(bytes) == Bytes(text.utf8))
-            }
-        }
+    @Test(arguments: ["", "\u{feff}"])
+    func textIsReadAsItIs(mark: String) throws {
+        let text = "caf\u{e9}\u{a0}“\u{1f426}”\r\n"
+        #expect(try UserFile.text(Bytes((mark + text).utf8)) == text)
     }
 
-    @Test func otherBytesAreUnchanged() {
-        for bytes: Bytes in [[], [0], [0, 0], [0xff, 0xfe, 0x41], [0xff, 0xfe, 0x00, 0xd8]] {
-            #expect(UserFile.utf8(bytes) == bytes)
-        }
+    @Test(
+        arguments: [([0x61, 0x0a, 0xe9], 2), ([0xff, 0xfe, 0x61, 0], 1), ([0x61, 0], 1)]
+            as [(Bytes, Int)])
+    func anotherEncodingIsNamedWithItsLine(bytes: Bytes, line: Int) {
+        let error = #expect(throws: ConfigurationError.self) { try UserFile.text(bytes) }
+        #expect(error?.description.hasPrefix("line \(line): it is not UTF-8 text") == true)
+    }
+
+    @Test func aRemarkNamesASlipWithinItsLines() {
+        let bytes = Bytes("a\r\n\tb\r\nc\u{a0}d\r\ne # “f”".utf8)
+        #expect(UserFile.remark(on: bytes) == "; line 3 has a no-break space (U+00A0)")
+        #expect(UserFile.remark(on: bytes, lines: 1...2) == "")
+        #expect(UserFile.remark(on: bytes, lines: 1...2, forbidsTabs: true).contains("2 has a tab"))
     }
 
     @Test func extensionsHaveAnyCase() {

@@ -79,7 +79,7 @@ package struct ManifestScan: Sendable, Equatable {
                 let found: [JSON] = try Manifests.parse(bytes)
                 objects += found.map { (file, $0) }
                 // Untyped: a view does not tell an empty list from none.
-                if found.isEmpty, (try? YAML.parse(UserFile.utf8(bytes)))?["items"] != [] {
+                if found.isEmpty, (try? YAML.parse(bytes))?["items"] != [] {
                     problems.append("\(file) holds no objects; remove it to delete those it had")
                 }
             } catch {

@@ -1,33 +1,42 @@
-/// Files as people's editors and shells save them.
+/// Files that people write.
 public enum UserFile {
-    /// The text as UTF-8 without a byte order mark. UTF-16, which PowerShell writes, and UTF-32 are
-    /// known by their marks, or by the zeros beside a first character that is ASCII. Other bytes
-    /// are unchanged.
+    /// The bytes without the byte order mark that some editors put before UTF-8.
     public static func utf8(_ bytes: Bytes) -> Bytes {
-        if bytes.hasPrefix([0xef, 0xbb, 0xbf]) { return Bytes(bytes.dropFirst(3)) }
-        if let text: String = utf32(bytes) { return Bytes(text.utf8) }
-        guard bytes.count >= 2, bytes.count.isMultiple(of: 2) else { return bytes }
-        let isLittle: Bool = bytes.hasPrefix([0xff, 0xfe]) || (bytes[0] != 0 && bytes[1] == 0)
-        let isBig: Bool = bytes.hasPrefix([0xfe, 0xff]) || (bytes[0] == 0 && bytes[1] != 0)
-        guard isLittle || isBig else { return bytes }
-        let units: [UInt16] = stride(from: 0, to: bytes.count, by: 2).map { index in
-            let unit: UInt16 = UInt16(bytes[index]) << 8 | UInt16(bytes[index + 1])
-            return isLittle ? unit.byteSwapped : unit
-        }
-        let text = String(validating: units.dropFirst(units[0] == 0xfeff ? 1 : 0), as: UTF16.self)
-        return text.map { Bytes($0.utf8) } ?? bytes
+        bytes.hasPrefix([0xef, 0xbb, 0xbf]) ? Bytes(bytes.dropFirst(3)) : bytes
     }
 
-    private static func utf32(_ bytes: Bytes) -> String? {
-        guard bytes.count >= 4, bytes.count.isMultiple(of: 4) else { return nil }
-        let isBig: Bool = bytes[0] == 0 && bytes[1] == 0
-        let isLittle: Bool = bytes[2] == 0 && bytes[3] == 0
-        guard isBig != isLittle else { return nil }
-        let units: [UInt32] = stride(from: 0, to: bytes.count, by: 4).map { index in
-            let unit: UInt32 = bytes[index..<index + 4].reduce(0) { $0 << 8 | UInt32($1) }
-            return isLittle ? unit.byteSwapped : unit
+    /// Throws with the line unless the bytes are text in UTF-8.
+    public static func text(_ bytes: Bytes) throws(ConfigurationError) -> String {
+        func decoded(_ bytes: some Collection<UInt8>) -> String? {
+            bytes.contains(0) ? nil : String(validating: bytes, as: UTF8.self)
         }
-        return String(validating: units.dropFirst(units[0] == 0xfeff ? 1 : 0), as: UTF32.self)
+        if let text: String = decoded(utf8(bytes)) { return text }
+        let lines = bytes.split(separator: 0x0a, omittingEmptySubsequences: false)
+        let index: Int = lines.firstIndex { decoded($0) == nil } ?? 0
+        throw ConfigurationError("line \(index + 1): \(notUTF8)")
+    }
+
+    package static let notUTF8: String = "it is not UTF-8 text; save the file as UTF-8"
+
+    /// What to add to the message of a parser that has refused the file: the last `TypingSlip`
+    /// within the lines, or nothing. It never quotes the file, which may hold a password.
+    ///
+    /// - Parameter forbidsTabs: whether indenting with a tab may be the cause.
+    public static func remark(
+        on bytes: Bytes, lines: ClosedRange<Int> = 1...Int.max, forbidsTabs: Bool = false
+    ) -> String {
+        let all: [Substring]
+        do {
+            all = try text(bytes).split(omittingEmptySubsequences: false) { $0.isNewline }
+        } catch {
+            return "; \(error)"
+        }
+        for index in all.indices.reversed() where lines.contains(index + 1) {
+            if let slip = TypingSlip(line: all[index], forbidsTabs: forbidsTabs) {
+                return "; line \(index + 1) has \(slip)"
+            }
+        }
+        return ""
     }
 
     /// Whether the name ends in `.yaml`, `.yml` or `.json`, in any case.

@@ -79,6 +79,18 @@ struct JSONParser {
         return value
     }
 
+    /// Where the next of several documents begins; nil at the end of the input.
+    mutating func startOfNext() -> Int? {
+        skipSpace()
+        return position < bytes.count ? position : nil
+    }
+
+    /// Afterwards `duplicates` has only those of this document.
+    mutating func parseNext() throws(JSONError) -> JSON {
+        duplicates = []
+        return try parseValue()
+    }
+
     private mutating func skipSpace() {
         while position < bytes.count {
             switch bytes[position] {

@@ -26,13 +26,15 @@ extension Files {
         }
     }
 
-    /// A text file as UTF-8, whichever way it was saved.
+    /// The bytes of `loadText`.
     package static func loadUTF8(_ path: String) throws(CommandError) -> Bytes {
-        UserFile.utf8(try load(path))
+        Bytes(try loadText(path).utf8)
     }
 
+    /// Throws with the line unless the file is text in UTF-8.
     package static func loadText(_ path: String) throws(CommandError) -> String {
-        String(decoding: try loadUTF8(path), as: UTF8.self)
+        let bytes: Bytes = try load(path)
+        do { return try UserFile.text(bytes) } catch { throw CommandError("\(path): \(error)") }
     }
 
     /// Readers see the old content or the new one, also after a power cut.

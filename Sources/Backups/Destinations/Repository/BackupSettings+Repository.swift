@@ -25,8 +25,11 @@ extension BackupSettings {
 
     /// Without the white space around it, as restic reads it.
     package static func password(inFile path: String) throws -> String {
-        guard let whole = String(validating: try Files.loadUTF8(path), as: UTF8.self) else {
-            throw CommandError("the password in \(path) is not text; encode it with base64")
+        let bytes: Bytes = try Files.load(path)
+        guard let whole: String = try? UserFile.text(bytes) else {
+            throw CommandError(
+                "the password in \(path) is not text in UTF-8; save it as UTF-8, or if it is"
+                    + " binary, encode it with base64")
         }
         var text = whole.drop(while: \.isWhitespace)
         while text.last?.isWhitespace == true { text.removeLast() }

@@ -11,23 +11,18 @@ package enum CertificateFiles {
     package static func shown(
         certificate: String, key: String
     ) throws(CommandError) -> TLSCertificate {
-        // The TLS library reads only UTF-8, so files in UTF-16 are converted once.
-        if [certificate, key].contains(where: isUTF16) {
-            return TLSCertificate(
-                chainPEM: try Files.loadText(certificate), keyPEM: try Files.loadText(key))
-        }
         do throws(HTTPError) {
             return try FolderLock.reading(key) { () throws(HTTPError) in
                 try TLSCertificate(chainPath: certificate, keyPath: key, log: .process)
             }
         } catch {
-            throw CommandError(error.message)
+            let named: String = error.message.contains(certificate) ? certificate : key
+            throw CommandError(error.message + remark(on: named))
         }
     }
 
-    private static func isUTF16(_ path: String) -> Bool {
-        let bytes: Bytes = (try? Files.read(path)) ?? []
-        return bytes.contains(0) && !UserFile.utf8(bytes).contains(0)
+    private static func remark(on path: String) -> String {
+        UserFile.remark(on: (try? Files.read(path)) ?? [])
     }
 
     /// What a replica shows on a port where the other side is of the same authority.
@@ -84,8 +79,10 @@ package enum CertificateFiles {
             try pair.check()
         } catch {
             switch error {
-            case .certificate: throw CommandError("\(certificate) is not a certificate in PEM")
-            case .key: throw CommandError("\(key) is not a private key in PEM")
+            case .certificate:
+                throw CommandError(
+                    "\(certificate) is not a certificate in PEM" + remark(on: certificate))
+            case .key: throw CommandError("\(key) is not a private key in PEM" + remark(on: key))
             case .foreignKey: throw CommandError("\(key) is not the key of \(certificate)")
             }
         }
@@ -107,7 +104,7 @@ package enum CertificateFiles {
     package static func authority(_ path: String) throws(CommandError) -> String {
         let text = try Files.loadText(path)
         guard CertificatePair.isCertificate(text) else {
-            throw CommandError("\(path) is not a certificate in PEM")
+            throw CommandError("\(path) is not a certificate in PEM" + remark(on: path))
         }
         return text
     }

@@ -56,7 +56,7 @@ package struct HostOptions: Codable, Sendable, Equatable {
         guard let parsed = JoinToken(text) else {
             throw CommandError(
                 "\(tokenPath ?? "--token") does not hold a valid token; pass the whole line that"
-                    + " `martlet token create` prints")
+                    + " `martlet token create` prints" + UserFile.remark(on: Bytes(text.utf8)))
         }
         return parsed
     }

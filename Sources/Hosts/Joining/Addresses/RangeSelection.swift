@@ -129,6 +129,6 @@ extension NetworkSettings {
 
 extension DNSUpstream {
     package static func ofHost() -> [DNSUpstream] {
-        ofHost { try? Files.loadText($0) }
+        ofHost { try? Files.readTextIfPresent($0) }
     }
 }

@@ -19,10 +19,14 @@ struct Setting {
         }
     }
 
-    /// The text as UTF-8.
     static func read(_ path: String) throws(ConfigurationError) -> Bytes {
-        do { return UserFile.utf8(try Files.read(path)) } catch {
-            throw ConfigurationError("\(error)")
+        do { return try Files.read(path) } catch { throw ConfigurationError("\(error)") }
+    }
+
+    static func readText(_ path: String) throws(ConfigurationError) -> String {
+        let bytes: Bytes = try read(path)
+        do { return try UserFile.text(bytes) } catch {
+            throw ConfigurationError("\(path): \(error)")
         }
     }
 

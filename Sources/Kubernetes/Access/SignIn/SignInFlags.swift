@@ -63,7 +63,7 @@ package struct SignInFlags: Codable, Sendable, Equatable {
         var issuer: JSON = ["url": .string(url)]
         issuer["audiences"] = [.string(values["oidc-client-id"] ?? "")]
         if let path = values["oidc-ca-file"] {
-            let pem = String(decoding: try Setting.read(path), as: UTF8.self)
+            let pem: String = try Setting.readText(path)
             issuer["certificateAuthority"] = .string(pem)
         }
         let claim: String = values["oidc-username-claim"] ?? "sub"

@@ -29,7 +29,8 @@ extension SignInService {
 
     private func secret() throws(ConfigurationError) -> String? {
         guard let path = flags.values["dashboard-oidc-client-secret-file"] else { return nil }
-        return String(decoding: try Setting.read(path).prefix { $0 >= 0x20 }, as: UTF8.self)
+        return String(
+            decoding: try Setting.readText(path).utf8.prefix { $0 >= 0x20 }, as: UTF8.self)
     }
 
     /// Where the browser signs in, and as which client. Empty without a provider, and without the

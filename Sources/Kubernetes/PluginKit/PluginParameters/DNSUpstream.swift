@@ -41,23 +41,9 @@ public struct DNSUpstream: Sendable, Hashable, CustomStringConvertible {
         self.port = port
     }
 
-    /// The `nameserver` lines of a `resolv.conf`.
-    public static func all(inResolverFile text: String) -> [DNSUpstream] {
-        text.split(whereSeparator: \.isNewline).compactMap { line in
-            let words: [Substring] = line.split(whereSeparator: \.isWhitespace)
-            return words.count > 1 && words[0] == "nameserver" ? DNSUpstream(String(words[1])) : nil
-        }
-    }
-
     /// The servers that a host's resolver files name, given a way to read them.
-    ///
-    /// The stub of systemd-resolved is passed over: it answers from the host's own `/etc/hosts`,
-    /// and does not forward names under `.local`.
     public static func ofHost(read: (String) -> String?) -> [DNSUpstream] {
-        let named: [DNSUpstream] = all(inResolverFile: read("/etc/resolv.conf") ?? "")
-        guard named == [DNSUpstream("127.0.0.53")] else { return named }
-        let behind = all(inResolverFile: read("/run/systemd/resolve/resolv.conf") ?? "")
-        return behind.isEmpty ? named : behind
+        ResolverConfiguration.behindStub(read: read).nameservers.compactMap { DNSUpstream($0) }
     }
 
     public var description: String {

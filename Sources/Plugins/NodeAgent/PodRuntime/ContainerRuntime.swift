@@ -1,5 +1,5 @@
 public import AgentCore
-import Basics
+public import Basics
 public import Documents
 import Host
 public import Resources

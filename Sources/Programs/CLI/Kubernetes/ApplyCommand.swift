@@ -29,8 +29,9 @@ struct ApplyCommand: ReportingCommand {
     @OptionGroup var connection: APIConnectionOptions
 
     func perform() async throws {
-        let items: [JSON] = try filename.flatMap {
-            try Self.objects(in: $0, recursive: recursive)
+        var files: [(path: String, bytes: Bytes)] = []
+        let items: [JSON] = try filename.flatMap { name in
+            try Self.objects(in: name, recursive: recursive) { files.append(($0, $1)) }
         }
         let list: JSON = ["apiVersion": "v1", "kind": "List", "items": .array(items)]
         let api = try await APIConnection(connection)
@@ -43,13 +44,22 @@ struct ApplyCommand: ReportingCommand {
                 "POST", "/martlet/v1/apply", query, body: list.bytes())
             output.print(result) { lines(result) }
         } catch let refusal as APIConnection.Refusal {
-            throw CommandError("nothing was applied: \(refusal)")
+            let remarks: [String] = files.map { path, bytes in
+                let remark: String = UserDocument.remark(on: bytes)
+                return remark.isEmpty ? "" : "\(remark) (\(path))"
+            }
+            let first: String = remarks.first { !$0.isEmpty } ?? ""
+            throw CommandError("nothing was applied: \(refusal)\(first)")
         }
     }
 
-    static func objects(in path: String, recursive: Bool) throws -> [JSON] {
+    /// - Parameter visit: gets the path and the content of each file.
+    static func objects(
+        in path: String, recursive: Bool, visit: (String, Bytes) -> Void = { _, _ in }
+    ) throws -> [JSON] {
         guard Files.isDirectory(path + "/.") else {
             let bytes: Bytes = try path == "-" ? standardInput() : Files.load(path)
+            visit(path, bytes)
             do { return try Manifests.parse(bytes) } catch {
                 throw CommandError("\(path): \(ChangeText.printable(error.message))")
             }
@@ -59,7 +69,7 @@ struct ApplyCommand: ReportingCommand {
             let inner: String = path + "/" + name
             let isManifest: Bool = UserFile.isManifest(name)
             if Files.isDirectory(inner) ? recursive : isManifest {
-                found += try objects(in: inner, recursive: recursive)
+                found += try objects(in: inner, recursive: recursive, visit: visit)
             }
         }
         return found

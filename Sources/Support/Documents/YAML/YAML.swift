@@ -41,6 +41,52 @@ public enum YAML {
         return json
     }
 
+    /// Reads all documents of a person's file. Every error begins with its line.
+    static func documents(in bytes: Bytes) throws(JSONError) -> [UserDocument] {
+        let events = try YAMLEvents(bytes)
+        var found: [UserDocument] = []
+        var expansion = Expansion()
+        do throws(JSONError) {
+            while case let root = try events.next(), !events.hasEnded {
+                try UserDocument.requireRoom(after: found.count)
+                var composer = Composer(events: events, copied: expansion, typing: TypingCheck())
+                found.append(try composer.document(root))
+                expansion = composer.copied
+            }
+        } catch {
+            throw explain(error, in: bytes, at: events)
+        }
+        // libyaml takes a byte order mark at the start of a line for one column of indentation,
+        // which only a comment is not changed by.
+        let mark: Bytes = [0x0a, 0xef, 0xbb, 0xbf]
+        for index in bytes.indices
+        where bytes[index...].starts(with: mark) && bytes.dropFirst(index + 4).first != 0x23 {
+            let line: Int = bytes[...index].count { $0 == 0x0a } + 1
+            throw JSONError("line \(line): found a stray byte order mark (U+FEFF)", at: 0)
+        }
+        // A slip in the first line can turn a whole file into one string.
+        if let text = found.first(where: { $0.json.stringValue != nil }) {
+            let remark: String = UserFile.remark(on: bytes, lines: text.line...text.line)
+            if !remark.isEmpty {
+                throw JSONError("line \(text.line): expected keys with values\(remark)", at: 0)
+            }
+        }
+        return found
+    }
+
+    private static func explain(_ error: JSONError, in bytes: Bytes, at events: YAMLEvents)
+        -> JSONError
+    {
+        var message = String(error.message.trimmingPrefix("yaml: "))
+        if !message.hasPrefix("line ") { message = "line \(events.line): \(message)" }
+        // The lines of a file in UTF-16 are known to libyaml alone.
+        if let lines: ClosedRange<Int> = events.suspectLines, !bytes.contains(0) {
+            let isTab: Bool = message.contains("tab char") || message.hasSuffix("start any token")
+            message += UserFile.remark(on: bytes, lines: lines, forbidsTabs: isTab)
+        }
+        return JSONError(message, at: 0)
+    }
+
     static func error(_ reason: String) -> JSONError { JSONError("yaml: " + reason, at: 0) }
 
     /// Describes the keys that a mapping has twice, by their lines.
@@ -58,6 +104,28 @@ public enum YAML {
         var anchors: [String: JSON] = [:]
         var path: [String] = []
         var copied: Expansion = Expansion()
+        /// Nil for the body of a request, which is read as kube-apiserver reads it.
+        var typing: TypingCheck?
+
+        mutating func document(_ root: YAMLEvents.Event) throws(JSONError) -> UserDocument {
+            let line: Int = events.line
+            try check(root, at: .ownLine)
+            let json: JSON = try value(root, depth: 0) ?? .null
+            // Content that follows the root value is an error, which only the next event reports.
+            _ = try events.next()
+            let repeated: String? = zip(repeatedKeys, duplicates).map {
+                "\($0): duplicate field \($1)"
+            }.first
+            return UserDocument(line: line, json: json, repeatedKey: repeated, doubt: typing?.doubt)
+        }
+
+        private mutating func check(_ event: YAMLEvents.Event, at place: TypingCheck.Place)
+            throws(JSONError)
+        {
+            guard case .scalar(let scalar) = event.content else { return }
+            let line: Int = events.line
+            try typing?.visit(scalar, at: place, line: line)
+        }
 
         /// The value that begins with `event`; nil at the end of a collection.
         mutating func value(_ event: YAMLEvents.Event, depth: Int) throws(JSONError) -> JSON? {
@@ -79,10 +147,16 @@ public enum YAML {
             return result
         }
 
-        private mutating func child(_ step: String, depth: Int) throws(JSONError) -> JSON? {
+        /// - Parameter keyLine: nil for an item of a list.
+        private mutating func child(_ step: String, keyLine: Int? = nil, depth: Int)
+            throws(JSONError) -> JSON?
+        {
             path.append(step)
             defer { path.removeLast() }
-            return try value(try events.next(), depth: depth)
+            let event: YAMLEvents.Event = try events.next()
+            try check(
+                event, at: keyLine == nil ? .item : keyLine == events.line ? .afterKey : .ownLine)
+            return try value(event, depth: depth)
         }
 
         private mutating func alias(_ name: String, depth: Int) throws(JSONError) -> JSON {
@@ -108,6 +182,7 @@ public enum YAML {
             var written: Set<ExactString> = []
             while true {
                 let event: YAMLEvents.Event = try events.next()
+                try check(event, at: .key)
                 guard let key = try value(event, depth: depth) else { return object }
                 guard key.objectValue == nil, key.arrayValue == nil, !key.isNull else {
                     throw YAML.error("a key of a mapping is not a string, number or boolean")
@@ -115,7 +190,7 @@ public enum YAML {
                 let name: String = key.stringValue ?? key.description
                 let step: String = (path.isEmpty ? "" : ".") + name
                 let line: Int = events.line
-                let member: JSON = try child(step, depth: depth) ?? .null
+                let member: JSON = try child(step, keyLine: line, depth: depth) ?? .null
                 if name == "<<", case .scalar(let scalar) = event.content, scalar.isPlain {
                     try merge(member, into: &object)
                     continue

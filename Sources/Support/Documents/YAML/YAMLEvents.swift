@@ -23,24 +23,30 @@ import CYAML
 
     /// Where the latest event begins.
     private(set) var line: Int = 0
+    /// The lines between the latest event and a syntax error, one of which has the cause.
+    private(set) var suspectLines: ClosedRange<Int>?
+    private(set) var hasEnded: Bool = false
+    /// The first line that the events so far do not vouch for.
+    private var openLine: Int = 1
     private let parser: UnsafeMutablePointer<yaml_parser_t>
     private let input: UnsafeMutablePointer<UInt8>
 
     init(_ bytes: Bytes) throws(JSONError) {
         var directives: Int = 0
-        for index in bytes.indices where bytes[index] == UInt8(ascii: "%") {
+        // UTF-16 has zeros between the letters.
+        let isWide: Bool = bytes.contains(0)
+        let letters: Bytes = isWide ? bytes.filter { $0 != 0 } : bytes
+        for index in letters.indices where letters[index] == UInt8(ascii: "%") {
             // A line break is a control character or ends in a byte above ASCII.
-            if index > 0, (0x20..<0x80).contains(bytes[index - 1]) { continue }
-            if bytes[index...].starts(with: "%TAG".utf8) { directives += 1 }
+            if !isWide, index > 0, (0x20..<0x80).contains(letters[index - 1]) { continue }
+            if letters[index...].starts(with: "%TAG".utf8) { directives += 1 }
         }
         guard directives <= Self.tagDirectivesMax else { throw YAML.error("too many directives") }
         unsafe parser = .allocate(capacity: 1)
         unsafe input = .allocate(capacity: bytes.count + 1)
-        let content: Bytes = bytes.hasPrefix([0xef, 0xbb, 0xbf]) ? Bytes(bytes[3...]) : bytes
-        unsafe input.initialize(from: content, count: content.count)
+        unsafe input.initialize(from: bytes, count: bytes.count)
         guard unsafe yaml_parser_initialize(parser) == 1 else { throw YAML.error("out of memory") }
-        unsafe yaml_parser_set_encoding(parser, YAML_UTF8_ENCODING)
-        unsafe yaml_parser_set_input_string(parser, input, content.count)
+        unsafe yaml_parser_set_input_string(parser, input, bytes.count)
     }
 
     deinit {
@@ -51,14 +57,12 @@ import CYAML
 
     func next() throws(JSONError) -> Event {
         var event: yaml_event_t = unsafe yaml_event_t()
-        guard unsafe yaml_parser_parse(parser, &event) == 1 else {
-            let line: Int = unsafe parser.pointee.problem_mark.line + 1
-            let problem: String? = unsafe parser.pointee.problem.map { unsafe String(cString: $0) }
-            throw YAML.error("line \(line): \(problem ?? "invalid document")")
-        }
+        guard unsafe yaml_parser_parse(parser, &event) == 1 else { throw failure() }
         defer { unsafe yaml_event_delete(&event) }
         line = unsafe event.start_mark.line + 1
         let type: yaml_event_type_t = unsafe event.type
+        openLine = line
+        if type == YAML_STREAM_END_EVENT || type == YAML_NO_EVENT { hasEnded = true }
         switch type {
         case YAML_STREAM_START_EVENT, YAML_DOCUMENT_START_EVENT: return try next()
         case YAML_ALIAS_EVENT:
@@ -78,9 +82,26 @@ import CYAML
                 decoding: UnsafeBufferPointer(start: data.value, count: data.length), as: UTF8.self)
             let scalar = try unsafe YAMLScalar(
                 text: text, tag: Self.tag(data.tag), isPlain: data.style == YAML_PLAIN_SCALAR_STYLE)
+            if !scalar.isPlain { openLine = unsafe event.end_mark.line + 1 }
             return unsafe Event(content: .scalar(scalar), anchor: Self.text(data.anchor))
         default: return Event(content: .end)
         }
+    }
+
+    private func failure() -> JSONError {
+        let given: String? = unsafe parser.pointee.problem.map { unsafe String(cString: $0) }
+        var problem: String = given ?? "invalid document"
+        if unsafe parser.pointee.error == YAML_READER_ERROR {
+            // The reader runs ahead of the scanner, and knows only the byte.
+            let count: Int = unsafe parser.pointee.problem_offset
+            line = unsafe UnsafeBufferPointer(start: input, count: count).count { $0 == 0x0a } + 1
+            let isNUL: Bool = unsafe parser.pointee.problem_value == 0
+            if isNUL || !problem.hasPrefix("control") { problem = UserFile.notUTF8 }
+        } else {
+            line = unsafe parser.pointee.problem_mark.line + 1
+            suspectLines = min(openLine, line)...line
+        }
+        return YAML.error("line \(line): \(problem)")
     }
 
     private static func text(_ pointer: UnsafeMutablePointer<UInt8>?) -> String? {

@@ -19,8 +19,10 @@ struct TOMLNode {
             }
         }
         guard let root: TOMLNode = open.last, root.kind == MARTLET_TOML_TABLE else {
+            let line: Int = open.last?.line ?? 1
+            let remark: String = UserFile.remark(on: Bytes(text.utf8), lines: line...line)
             throw ConfigurationError(
-                "\(file): line \(open.last?.line ?? 1): \(open.last?.content ?? "it is not TOML")")
+                "\(file): line \(line): \(open.last?.content ?? "it is not TOML")\(remark)")
         }
         return root
     }

@@ -134,13 +134,10 @@ extension NodeAgent {
         var sandbox = SandboxConfiguration(
             uid: object.uid, namespace: object.namespace, name: object.name,
             usesHostNetwork: CoreV1.Pod(object).spec.hostNetwork)
-        var host = ResolverConfiguration(try Files.readTextIfPresent("/etc/resolv.conf") ?? "")
-        // A pod cannot reach systemd's stub resolver, only the servers behind it.
-        if !sandbox.usesHostNetwork, host.nameservers == ["127.0.0.53"],
-            let text = try Files.readTextIfPresent("/run/systemd/resolve/resolv.conf")
-        {
-            host = ResolverConfiguration(text)
-        }
+        let host: ResolverConfiguration =
+            sandbox.usesHostNetwork
+            ? ResolverConfiguration(try Files.readTextIfPresent(ResolverConfiguration.path) ?? "")
+            : try ResolverConfiguration.behindStub(read: Files.readTextIfPresent)
         sandbox.pod = object.json
         sandbox.hostname = names.hostname
         sandbox.resolver = names.resolver(

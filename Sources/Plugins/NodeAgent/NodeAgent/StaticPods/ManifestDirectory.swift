@@ -1,5 +1,6 @@
 import Basics
 import Crypto
+import Documents
 import Host
 import Objects
 import PodRules
@@ -56,13 +57,14 @@ struct ManifestDirectory: Sendable {
     /// Returns whether the file has changed.
     private mutating func update(_ name: String, _ warn: (String) -> Void) throws(FileError) -> Bool
     {
-        let contents: Bytes = UserFile.utf8(try Files.read(path + "/" + name, bytesMax: 1 << 20))
+        let contents: Bytes = try Files.read(path + "/" + name, bytesMax: 1 << 20)
         guard contents != files[name]?.contents else { return false }
         var pod: Object? = files[name]?.pod
         do {
             pod = try StaticPod.parse(contents, node: nodeName, now: .now(), hash: Self.hash)
         } catch {
-            warn("\(path)/\(name): \((error as? APIError)?.message ?? "\(error)")")
+            let problem: String = (error as? APIError)?.message ?? "\(error)"
+            warn("\(path)/\(name): \(problem)\(UserDocument.remark(on: contents))")
         }
         files[name] = (contents, pod)
         return true

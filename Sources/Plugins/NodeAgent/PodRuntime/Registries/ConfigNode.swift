@@ -27,13 +27,17 @@ package struct ConfigNode {
 
     /// Every error begins with `path`.
     package static func parse(_ bytes: Bytes, path: String) throws -> ConfigNode {
-        let text = Bytes(String(decoding: UserFile.utf8(bytes), as: UTF8.self).utf8) + [0x0a]
+        // This names what is wrong with the file, and bounds the depth and the aliases.
+        do { _ = try ConfigDocument.parse(bytes) } catch {
+            throw ConfigurationError("\(path): \(error)")
+        }
         var root = ConfigNode(path: path)
+        if bytes.isEmpty { return root }
         var parser = unsafe yaml_parser_t()
         var document = unsafe yaml_document_t()
         guard unsafe yaml_parser_initialize(&parser) == 1 else { throw root.fault("out of memory") }
         defer { unsafe yaml_parser_delete(&parser) }
-        let isLoaded: Bool = unsafe text.withUnsafeBufferPointer {
+        let isLoaded: Bool = unsafe bytes.withUnsafeBufferPointer {
             unsafe yaml_parser_set_input_string(&parser, $0.baseAddress, $0.count)
             return unsafe yaml_parser_load(&parser, &document) == 1
         }
@@ -42,10 +46,6 @@ package struct ConfigNode {
             throw root.fault(unsafe parser.problem.map { unsafe String(cString: $0) } ?? "not YAML")
         }
         defer { unsafe yaml_document_delete(&document) }
-        // This also bounds the depth and the aliases.
-        do { _ = try ConfigDocument.parse(bytes) } catch {
-            throw ConfigurationError("\(path): \(error)")
-        }
         return try unsafe root.node(1, of: &document)
     }
 

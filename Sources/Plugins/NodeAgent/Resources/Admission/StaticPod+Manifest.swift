@@ -10,7 +10,7 @@ extension StaticPod {
     public static func parse(
         _ manifest: Bytes, node: String, now: WallTime, hash: (Bytes) -> String
     ) throws -> Object {
-        let document: JSON = try ConfigDocument.parse(manifest)
+        let document: JSON = try ConfigDocument.parse(manifest, allowsProse: true)
         var pod = CoreV1.Pod(
             try RequestBody.conform(document, expected: .pod, fieldValidation: .strict).json)
         let uid: String = hash(document.bytes() + Bytes(node.utf8))
