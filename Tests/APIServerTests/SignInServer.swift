@@ -92,6 +92,8 @@ extension JSON {
 /// An identity provider and webhook on loopback, which gives set answers and records its calls.
 struct SignInServer: Sendable {
     struct Call: Sendable {
+        let method: String
+        let userAgent: String?
         let authorization: String?
         let body: String
     }
@@ -102,7 +104,7 @@ struct SignInServer: Sendable {
     let authorityPEM: String
     let folder = TemporaryDirectory()
     private(set) var url = ""
-    private let answers = Locked<[String: (status: Int, json: JSON)]>([:])
+    private let answers = Locked<[String: (status: Int, json: JSON, headers: HTTPHeaders)]>([:])
     private let received = Locked<[String: [Call]]>([:])
 
     private init(key: ProviderKey, authorityPEM: String) {
@@ -118,11 +120,14 @@ struct SignInServer: Sendable {
         var mock = SignInServer(key: try ProviderKey(), authorityPEM: authority.pair.certificatePEM)
         let handler = AsyncHTTPHandler(bodyBytesMax: 1 << 20) { [mock] request, writer in
             let call = Call(
+                method: request.head.method, userAgent: request.head.headers["user-agent"],
                 authorization: request.head.headers["authorization"],
                 body: String(decoding: request.body, as: UTF8.self))
             mock.received.withLock { $0[request.head.path, default: []].append(call) }
             let answer = mock.answers.withLock { $0[request.head.path] }
-            writer.respond(status: answer?.status ?? 404, body: answer?.json.bytes() ?? [])
+            writer.respond(
+                status: answer?.status ?? 404, headers: answer?.headers ?? [:],
+                body: answer?.json.bytes() ?? [])
         }
         let certificate = TLSCertificate(chainPEM: pair.certificatePEM, keyPEM: pair.keyPEM)
         var limits = HTTPLimits()
@@ -148,8 +153,8 @@ struct SignInServer: Sendable {
         ]
     }
 
-    func answer(_ path: String, _ json: JSON, status: Int = 200) {
-        answers.withLock { $0[path] = (status, json) }
+    func answer(_ path: String, _ json: JSON, status: Int = 200, headers: HTTPHeaders = [:]) {
+        answers.withLock { $0[path] = (status, json, headers) }
     }
 
     func publish(_ keys: [ProviderKey]) { answer("/keys", ["keys": .array(keys.map(\.published))]) }

@@ -56,7 +56,8 @@ import Testing
             }
             let calls = server.calls("/review")
             let asked = try calls.map { try JSON.parse($0.body).path("spec", "token")?.stringValue }
-            #expect(asked == ["one", "one", "two"])
+            // The failing call is made five times.
+            #expect(asked == Array(repeating: "one", count: 6) + ["two"])
             #expect(calls.allSatisfy { $0.authorization == "Bearer plum" })
         }
     }
@@ -124,7 +125,7 @@ import Testing
                 policy == "Deny" ? .deny : .noOpinion,
                 failure: "the authorization webhook hook failed")
             let allowed: JSON = ["status": ["allowed": true]]
-            let failures: [(JSON, Int)] = [(allowed, 500), ([:], 200), ("allowed", 200)]
+            let failures: [(JSON, Int)] = [(allowed, 503), ([:], 200), ("allowed", 200)]
             for (json, status) in failures {
                 server.answer("/review", json, status: status)
                 #expect(await decide(ada, read) == expected)

@@ -233,6 +233,18 @@ class ConfigurationFiles(WithProvider):
             self.refusal(self.provider.token(Key(self.provider.maker, "ES256"))),
         )
 
+    def test_status_names_a_provider_that_does_not_answer(self):
+        def status():
+            return run([MARTLET, "status", "--data-dir", self.cluster.directory], check=False)
+
+        self.provider.is_down = True
+        self.addCleanup(setattr, self.provider, "is_down", False)
+        failed = status()
+        self.assertEqual(failed.code, 1)
+        self.assertIn(f"OIDC provider {self.provider.url}: ", failed.out)
+        self.provider.is_down = False
+        self.assertNotIn("providers", status().out)
+
     def test_webhooks_authenticate_allow_and_deny(self):
         self.assertEqual(
             self.user("opaque"),

@@ -21,6 +21,23 @@ struct ServerReportsTests {
         #expect(found?.isHealthy == false && found?.detail.hasPrefix("s2 does not answer") == true)
     }
 
+    @Test func aProviderIsNamedWithEachServerThatCannotReachIt() {
+        var failing = HealthReport()
+        failing.providers = ["no keys"]
+        func providers(_ second: HealthReport) -> ClusterHealth.Check? {
+            ServerReports([
+                (
+                    ServerAddress(name: "s1", host: "192.0.2.1", port: 6443),
+                    .success(HealthReport())
+                ),
+                (ServerAddress(name: "s2", host: "192.0.2.2", port: 6443), .success(second)),
+            ]).providers
+        }
+        #expect(
+            providers(failing)?.isHealthy == false && providers(failing)?.detail == "s2: no keys")
+        #expect(providers(HealthReport()) == nil)
+    }
+
     @Test func theServerOfTheFlagCountsOnlyWhileNoOtherIsKnown() {
         #expect(check([("", false), ("s1", true)])?.isHealthy == true)
         #expect(check([("", false)])?.isHealthy == false)

@@ -19,6 +19,9 @@ package final class HealthExaminer: Sendable {
         case report = "/martlet/health/v1/report"
     }
 
+    /// Where an administrator gets the report's `providers` alone.
+    package static let providersPath: String = "/martlet/health/v1/providers"
+
     struct Time: Codable {
         let server: String
         let microseconds: Int64
@@ -38,16 +41,20 @@ package final class HealthExaminer: Sendable {
     private let store: any Store
     private let admin: (any StoreAdmin)?
     private let directory: DataDirectory?
+    private let providers: @Sendable () async -> [String]
     private let state: Locked<State> = Locked(State())
 
     /// `admin` is nil on an external etcd, and `directory` for a store without Kubernetes.
+    /// `providers` describes the identity providers that fail.
     package init(
-        name: String, store: any Store, admin: (any StoreAdmin)?, directory: DataDirectory?
+        name: String, store: any Store, admin: (any StoreAdmin)?, directory: DataDirectory?,
+        providers: @escaping @Sendable () async -> [String] = { [] }
     ) {
         self.name = name
         self.store = store
         self.admin = admin
         self.directory = directory
+        self.providers = providers
     }
 
     /// The route of a joined host's question; nil for any other request.
@@ -65,11 +72,32 @@ package final class HealthExaminer: Sendable {
         }
     }
 
+    /// The route of `providersPath`; nil for any other request.
+    package func providersRoute(for head: HTTPRequestHead) -> PortRoute? {
+        guard head.path == Self.providersPath, head.method == "GET",
+            head.peer?.organizations.contains("system:masters") == true
+        else { return nil }
+        return PortRoute { _, _, writer in
+            let body: Bytes? = try? JoinCoding.encode(await self.providers())
+            writer.respond(
+                status: body == nil ? 503 : 200, headers: ["content-type": "application/json"],
+                body: body ?? [])
+        }
+    }
+
+    private func report() async -> HealthReport {
+        let examination: Task<HealthReport, Never> = examination()
+        let problems: [String] = await providers()
+        var report: HealthReport = await examination.value
+        report.providers = problems.isEmpty ? nil : problems
+        return report
+    }
+
     private func answer(_ route: Route, to node: String, _ cache: ObjectCache) async throws -> Bytes
     {
         switch route {
         case .peers: try JoinCoding.encode(try await peers(of: node, cache))
-        case .report: try JoinCoding.encode(await examination().value)
+        case .report: try JoinCoding.encode(await report())
         case .time:
             try JoinCoding.encode(Time(server: name, microseconds: WallTime.now().microseconds))
         }

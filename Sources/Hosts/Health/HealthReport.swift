@@ -26,6 +26,8 @@ package struct HealthReport: Codable, Sendable {
     package var areas: [String: Area] = [:]
     /// Says which stored objects `areas` leaves out, because they cannot be decoded.
     package var unreadable: String?
+    /// One sentence for each OIDC provider whose keys this server cannot read.
+    package var providers: [String]?
     /// Why the report is incomplete.
     package var failure: String?
 

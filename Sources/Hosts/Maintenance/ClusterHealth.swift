@@ -2,6 +2,7 @@ import Basics
 import Credentials
 import Destinations
 import Diagnosis
+import Documents
 import HTTP
 import Health
 import Host
@@ -75,7 +76,8 @@ package struct ClusterHealth: Sendable {
             }
         }
         do {
-            if let servers = try await asking.value?.servers { checks.append(servers) }
+            let reports: ServerReports? = try await asking.value
+            checks += [reports?.servers, reports?.providers].compactMap { $0 }
         } catch {
             checks.append(await check("servers") { throw error })
         }
@@ -106,9 +108,24 @@ package struct ClusterHealth: Sendable {
         if checks[0].isHealthy {
             checks.append(await check("settings") { try await Self.settings(hostFiles) })
             checks += await repositoryCheck()
+            if host == nil, let providers: Check = await providersCheck() {
+                checks.append(providers)
+            }
         }
         checks += await backupCheck(asksStore: checks[0].isHealthy)
         return checks + (await restoredVolumesCheck())
+    }
+
+    /// For a local cluster. A joined host finds the same in its servers' reports.
+    private func providersCheck() async -> Check? {
+        let result: Check = await check("providers") {
+            let client = try await AdminClient(hostFiles, user: "kubernetes-admin")
+            defer { client.connection.close() }
+            let answer: JSON? = try await client.call("GET", HealthExaminer.providersPath)
+            try require(none: answer?.elements.compactMap(\.stringValue) ?? [])
+            return ""
+        }
+        return result.isHealthy ? nil : result
     }
 
     private func askServers() async throws -> ServerReports {

@@ -6,6 +6,7 @@ package import HostFiles
 package struct ServerReports {
     private var report: HealthReport?
     private var problems: [String] = []
+    private var providerProblems: [String] = []
     private var answering: Int = 0
 
     /// One without a name is the host's `--server`, which may have left the cluster.
@@ -17,6 +18,7 @@ package struct ServerReports {
             case .success(let given):
                 answering += 1
                 if let failure = given?.failure { problems.append("\(name): \(failure)") }
+                providerProblems += (given?.providers ?? []).map { "\(name): \($0)" }
                 if let given, report == nil || report?.failure != nil { report = given }
             case .failure(let error):
                 problems.append(
@@ -37,6 +39,9 @@ package struct ServerReports {
         let gap = report == nil ? ", of release 0.4 or earlier: other hosts are not checked" : ""
         return .init("servers", problems, else: "reaches " + counted(answering, "server") + gap)
     }
+
+    /// Each server reads the providers' keys itself, so all of them are heard.
+    package var providers: ClusterHealth.Check? { .init("providers", providerProblems, else: nil) }
 
     /// For a host that cannot read the cluster itself. `ownPods` can name its own pods.
     func clusterChecks(ownPods: ClusterHealth.Check?) -> [ClusterHealth.Check] {

@@ -48,7 +48,13 @@ struct AuthenticationRules: Sendable {
         }
     }
 
-    func issuer(_ url: String) -> Issuer? {
+    /// The issuer that a token names. OpenID Connect lets Google alone leave out the scheme.
+    func issuer(ofClaims claims: JSON) -> Issuer? {
+        guard let name: String = claims["iss"]?.stringValue else { return nil }
+        return issuer(name == "accounts.google.com" ? "https://" + name : name)
+    }
+
+    private func issuer(_ url: String) -> Issuer? {
         issuers.first { $0.provider.address.issuer.hasSameBytes(as: url) }
     }
 

@@ -41,6 +41,9 @@ final class Provider: Sendable {
     }
 
     var published: Published? { state.withLock { $0.published } }
+    /// Why the latest fetch that has ended gave no keys.
+    var failure: String? { state.withLock { $0.failure } }
+    var isFetching: Bool { state.withLock { $0.fetch != nil } }
 
     /// Asks the provider again if no known key fits, because it may have begun to use a new one.
     func verify(_ token: WebToken) async throws(SignInFailure) {
@@ -48,7 +51,7 @@ final class Provider: Sendable {
         if known.contains(where: { $0.hasSigned(token) }) { return }
         await refresh().value
         if published?.keys.contains(where: { $0.hasSigned(token) }) == true { return }
-        guard state.withLock({ $0.failure }) == nil else {
+        guard failure == nil else {
             throw SignInFailure("has no known signature, and its provider cannot be reached")
         }
         throw SignInFailure("was not signed by its issuer")

@@ -21,6 +21,8 @@ struct RemoteServer: Sendable {
         group: MultiThreadedEventLoopGroup.singleton)
     /// Callers without valid credentials cause these calls, so they must not pile up.
     private static let callsMax: Int = 256
+    /// The pauses before a webhook is asked again, which are kube-apiserver's.
+    private static let webhookPausesMilliseconds: [UInt64] = [500, 750, 1_125, 1_688]
 
     let url: String
     let host: String
@@ -30,6 +32,7 @@ struct RemoteServer: Sendable {
     private var tls: BackendTLS?
     private var token: String = ""
     private var tokenPath: String?
+    private var pausesMilliseconds: [UInt64] = []
     private var calls: Locked<Int> = Locked(0)
 
     /// Nil unless the URL is `https`, or `http` if that is allowed.
@@ -65,11 +68,12 @@ struct RemoteServer: Sendable {
             throw config.cluster.place["server"].fault("must be an https or http URL")
         }
         self = server
+        pausesMilliseconds = Self.webhookPausesMilliseconds
         let written: Substring = target.prefix { $0 != "?" }
         target = ServerURL.cleaned(String(written)) + target[written.endIndex...]
         token = user.text("token") ?? ""
         tokenPath = user.path("tokenFile")
-        if let tokenPath { _ = try Setting.read(tokenPath) }
+        if let tokenPath { _ = try Setting.readText(tokenPath) }
         guard tls != nil else { return }
         try config.checkTLSFields()
         let roots = try cluster.content("certificate-authority")
@@ -82,13 +86,13 @@ struct RemoteServer: Sendable {
     static func check(authority pem: String?, _ place: Setting) throws(ConfigurationError) {
         guard let pem, (try? NIOSSLCertificate.fromPEMBytes(Bytes(pem.utf8)))?.isEmpty != false
         else { return }
-        throw place.fault("holds no PEM certificate")
+        throw place.fault("holds no PEM certificate" + UserFile.remark(on: Bytes(pem.utf8)))
     }
 
     /// A GET, or with a body a POST. Returns the JSON of a successful response.
     func call(
         body: Bytes? = nil, headers: HTTPHeaders = ["content-type": "application/json"],
-        timeoutMilliseconds: UInt64 = 10_000
+        timeoutMilliseconds: UInt64 = 30_000
     ) async throws(SignInFailure) -> JSON {
         defer { calls.withLock { $0 -= 1 } }
         let open: Int = calls.withLock { count in
@@ -100,15 +104,14 @@ struct RemoteServer: Sendable {
             method: body == nil ? "GET" : "POST", target: target,
             headers: body == nil ? [:] : headers, authority: authority)
         request.headers.set("accept", "application/json")
-        let secret: Bytes = tokenPath.flatMap { try? Setting.read($0) } ?? Bytes(token.utf8)
-        if case let word = secret.filter({ $0 > 0x20 }), !word.isEmpty {
+        request.headers.set("user-agent", "kube-apiserver (martlet)")
+        let secret: String = tokenPath.flatMap { try? Setting.readText($0) } ?? token
+        if case let word = Bytes(secret.utf8).filter({ $0 > 0x20 }), !word.isEmpty {
             request.headers.set("authorization", "Bearer " + String(decoding: word, as: UTF8.self))
         }
         let response: HTTPClientResponse
         do {
-            response = try await Self.client.request(
-                request, body: body ?? [], to: .address(host: host, port: port), tls: tls,
-                timeoutMilliseconds: timeoutMilliseconds, bodyBytesMax: 1 << 20)
+            response = try await send(request, body ?? [], within: timeoutMilliseconds)
         } catch {
             throw SignInFailure("\(url): \(error)")
         }
@@ -121,5 +124,38 @@ struct RemoteServer: Sendable {
             throw SignInFailure("\(url): the response is not a JSON object")
         }
         return json
+    }
+
+    /// Sends the request again after each pause, for as long as its failure may pass.
+    private func send(_ request: HTTPClientRequest, _ body: Bytes, within milliseconds: UInt64)
+        async throws(HTTPError) -> HTTPClientResponse
+    {
+        let start: MonotonicTime = .now()
+        func left() -> UInt64 {
+            milliseconds.saturatingSubtract(MonotonicTime.now().milliseconds(since: start))
+        }
+        var pauses: ArraySlice<UInt64> = pausesMilliseconds[...]
+        while true {
+            let result: Result<HTTPClientResponse, HTTPError>
+            do throws(HTTPError) {
+                result = .success(
+                    try await Self.client.call(
+                        request, body: body, to: .address(host: host, port: port), tls: tls,
+                        timeoutMilliseconds: left(), bodyBytesMax: 1 << 20))
+            } catch {
+                result = .failure(error)
+            }
+            guard Self.mayPass(result), let pause: UInt64 = pauses.popFirst(), pause < left(),
+                (try? await Task.sleep(for: .milliseconds(pause))) != nil
+            else { return try result.get() }
+        }
+    }
+
+    private static func mayPass(_ result: Result<HTTPClientResponse, HTTPError>) -> Bool {
+        switch result {
+        case .success(let response):
+            response.status == 429 || response.status >= 500 && response.status != 503
+        case .failure(let error): error.code == .closed || error.code == .reset
+        }
     }
 }

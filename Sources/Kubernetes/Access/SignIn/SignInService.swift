@@ -80,6 +80,22 @@ public final class SignInService: ExternalAccess {
         } while (try? await Task.sleep(for: .seconds(2))) != nil
     }
 
+    /// Asks every provider for its keys now, and describes each one that does not give them.
+    package func providerProblems(withinSeconds seconds: Int = 5) async -> [String] {
+        let providers: [Provider] = authentication.issuers.map(\.provider)
+        for provider in providers { provider.refresh() }
+        // A fetch is shared with the requests that wait for it, so it cannot be cancelled.
+        for _ in 0..<(seconds * 20) where providers.contains(where: \.isFetching) {
+            try? await Task.sleep(for: .milliseconds(50))
+        }
+        return providers.compactMap { provider in
+            let silence: String? = provider.isFetching ? "no answer in \(seconds) seconds" : nil
+            guard let cause: String = provider.failure ?? silence else { return nil }
+            return "cannot read the keys of OIDC provider \(provider.address.issuer): "
+                + cause.prefix(400)
+        }
+    }
+
     /// Returns whether the file has changed. Each faulty content is reported once.
     private func load(_ flag: String) throws(ConfigurationError) -> Bool {
         guard let path = flags.values[flag] else { return false }
@@ -161,9 +177,9 @@ public final class SignInService: ExternalAccess {
     public func hasMerelyExpired(_ token: String) -> Bool {
         guard let claims: JSON = WebToken(token)?.claims,
             let expiry: Double = claims["exp"]?.doubleValue,
-            expiry <= Double(WallTime.now().seconds), let url: String = claims["iss"]?.stringValue
+            expiry <= Double(WallTime.now().seconds)
         else { return false }
-        return webhook != nil || authentication.issuer(url) != nil
+        return webhook != nil || authentication.issuer(ofClaims: claims) != nil
     }
 
     /// Nil unless the token names a configured issuer.
@@ -176,8 +192,7 @@ public final class SignInService: ExternalAccess {
         {
             return known.user
         }
-        guard let token = WebToken(text), let url = token.claims["iss"]?.stringValue,
-            let issuer = rules.issuer(url)
+        guard let token = WebToken(text), let issuer = rules.issuer(ofClaims: token.claims)
         else { return nil }
         guard algorithms.contains(token.algorithm), token.header["crit"] == nil else {
             throw SignInFailure("is not signed with an accepted algorithm")

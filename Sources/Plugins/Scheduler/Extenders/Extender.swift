@@ -86,7 +86,9 @@ final class Extender: Sendable {
             guard let bytes = try? Files.read(path) else {
                 throw file.error("cannot read \(file.json)")
             }
-            return String(decoding: UserFile.utf8(bytes), as: UTF8.self)
+            do throws(ConfigurationError) { return try UserFile.text(bytes) } catch {
+                throw file.error("\(file.json): \(error)")
+            }
         }
         let (chain, key): (String?, String?) = try (pem("cert"), pem("key"))
         guard (chain == nil) == (key == nil) else {
@@ -108,10 +110,11 @@ final class Extender: Sendable {
             return made
         }
         let request = HTTPClientRequest(
-            method: "POST", target: path, headers: ["content-type": "application/json"])
+            method: "POST", target: path,
+            headers: ["content-type": "application/json", "user-agent": "kube-scheduler (martlet)"])
         let response: HTTPClientResponse
         do {
-            response = try await pool.request(
+            response = try await pool.call(
                 request, body: body.bytes(), to: backend, tls: tls,
                 timeoutMilliseconds: timeoutMilliseconds)
         } catch {

@@ -86,9 +86,11 @@ struct ControlPlane {
         var services = PortServices()
         services.streams = relay.streams
         services.routes = [relay.route, RestoredVolumes.Offer(directory).route]
+        let health = HealthExaminer(
+            name: options.tunnels.serverName, store: store, admin: admin, directory: directory,
+            providers: { await signIn?.providerProblems() ?? [] })
+        services.routes.append(health.providersRoute)
         if let join {
-            let health = HealthExaminer(
-                name: options.tunnels.serverName, store: store, admin: admin, directory: directory)
             services.isRevoked = join.isRevoked
             services.routes.append(join.route)
             services.routes.append { health.route(for: $0, cache) }

@@ -34,7 +34,6 @@ public struct WebhookEndpoint: Sendable {
             let written: String = url.encodedHost ?? ""
             let host: String = written.filter { $0 != "[" && $0 != "]" }
             backend = .address(host: host, port: url.port ?? 443)
-            serverName = IPAddress(host) == nil ? host : nil
             authority = written + (url.port.map { ":\($0)" } ?? "")
         }
         path = ServerURL.cleaned(url.percentEncodedPath)
@@ -50,12 +49,15 @@ public struct WebhookEndpoint: Sendable {
     ) async throws(WebhookFailure) -> JSON {
         let request = HTTPClientRequest(
             method: "POST", target: "\(path)?timeout=\(timeoutSeconds)s",
-            headers: ["content-type": "application/json", "accept": "application/json"],
+            headers: [
+                "content-type": "application/json", "accept": "application/json",
+                "user-agent": "kube-apiserver-admission",
+            ],
             authority: authority)
         let subject: String = "Post \"https://\(authority)\(request.target)\""
         let response: HTTPClientResponse
         do {
-            response = try await client.request(
+            response = try await client.call(
                 request, body: review.bytes(), to: backend, tls: tls,
                 timeoutMilliseconds: UInt64(clamping: timeoutSeconds).saturatingMultiply(1000))
         } catch {
