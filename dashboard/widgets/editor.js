@@ -41,7 +41,7 @@ export async function editor(value, readOnly = false) {
         await action();
       } catch (error) {
         fill(problem, notice(messageOf(error), 'bad'));
-        const line = Number(/^(?:yaml:|document at) line (\d+)/.exec(messageOf(error))?.[1]) - 1;
+        const line = Number(/^(?:document at )?line (\d+)/.exec(messageOf(error))?.[1]) - 1;
         if (Number.isNaN(line)) return;
         marked = view.addLineClass(Math.min(line, view.lastLine()), 'background', 'error-line');
         view.setCursor(line, 0);
