@@ -116,7 +116,7 @@ extension DumpOptions {
     private func valueReader(_ place: Place) throws -> ValueReader {
         var reader = ValueReader(showsSecrets: showSecrets)
         if let file = encryptionProviderConfig {
-            let bytes: Bytes = try Files.loadUTF8(file)
+            let bytes: Bytes = try Files.load(file)
             do { reader.upstreamKeys = try UpstreamKeys(configuration: bytes) } catch {
                 throw DumpError("\(file): \(error)")
             }

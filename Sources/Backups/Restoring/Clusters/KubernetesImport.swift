@@ -49,7 +49,7 @@ package struct KubernetesImport {
 
     private func readKeys() throws(CommandError) -> UpstreamKeys? {
         guard let path = encryptionConfiguration else { return nil }
-        let bytes: Bytes = try Files.loadUTF8(path)
+        let bytes: Bytes = try Files.load(path)
         do {
             return try UpstreamKeys(configuration: bytes)
         } catch {

@@ -40,9 +40,12 @@ package struct AccessOptions: Codable, Sendable, Equatable {
         if let auditPolicyPath {
             let bytes: Bytes = try Files.load(auditPolicyPath)
             do {
-                policy = try AuditPolicy(try ConfigDocument.parse(bytes))
+                // The policy judges its values first, because it can name the rule.
+                policy = try AuditPolicy(try ConfigDocument.parse(bytes, allowsProse: true))
+                _ = try ConfigDocument.parse(bytes)
             } catch {
-                throw CommandError("--audit-policy-file \(auditPolicyPath): \(error)")
+                let remark: String = error is JSONError ? "" : UserDocument.remark(on: bytes)
+                throw CommandError("--audit-policy-file \(auditPolicyPath): \(error)\(remark)")
             }
         }
         do {
