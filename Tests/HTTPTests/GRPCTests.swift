@@ -13,7 +13,6 @@ struct GRPCTests {
         router.unary("/test.Service/Fail") { _, _, reply in
             reply(GRPCStatus(.notFound, "etcdserver: no such thing: 100 % ä"))
         }
-        router.unary("/test.Service/Never") { _, _, _ in }
         router.stream("/test.Service/Echo") { _, stream in Echo(stream) }
         router.stream("/test.Service/Flood") { _, stream in Flood(stream) }
         return router
@@ -54,8 +53,24 @@ struct GRPCTests {
             let tooLarge = await call(
                 channel, "/test.Service/Reverse", Bytes(repeating: 0, count: 3 << 20))
             #expect(throws: GRPCStatus.self) { try tooLarge.get() }
+            channel.close()
+        }
+    }
+
+    /// Unlike a router, it does not end a call at its deadline.
+    private struct Silent: HTTPHandler {
+        func handle(_ head: HTTPRequestHead, _ stream: any HTTPServerStream)
+            -> any HTTPRequestReceiver
+        {
+            IgnoringReceiver(stream)
+        }
+    }
+
+    @Test func `A client keeps its deadline itself`() async throws {
+        try await withServer(Silent()) { server, group in
+            let channel = channel(server.port, group: group)
             let late = await call(channel, "/test.Service/Never", [], timeoutMilliseconds: 50)
-            #expect(throws: GRPCStatus(.deadlineExceeded, "no answer in 50 ms")) { try late.get() }
+            #expect(late == .failure(GRPCStatus(.deadlineExceeded, "no answer in 50 ms")))
             channel.close()
         }
     }
