@@ -119,6 +119,25 @@ import Testing
         #expect(raft.commitIndex == 3)
     }
 
+    @Test func theAnswerToALeadersEarlierTermAsksForNoSnapshot() {
+        var leader = follower(terms: [1, 2])
+        leader.campaign()
+        for answer in [Message.Body.preVoteResponse(granted: true), .voteResponse(granted: true)] {
+            leader.step(Message(from: 2, to: 1, term: 3, body: answer))
+            drain(&leader)
+        }
+        var other = follower(terms: [1, 2])
+        let heartbeat = Message.Body.heartbeat(commit: 0, read: 0)
+        other.step(Message(from: 2, to: 1, term: 3, body: heartbeat))
+        drain(&other)
+        other.step(Message(from: 2, to: 1, term: 2, body: heartbeat))
+        let answers = drain(&other).flatMap(\.messages)
+        #expect(answers.map(\.term) == [3])
+        for answer in answers { leader.step(Message(from: 2, to: 1, term: 3, body: answer.body)) }
+        #expect(drain(&leader).flatMap(\.snapshotsToSend).isEmpty)
+        #expect(leader.role == .leader)
+    }
+
     @Test func commitAloneIsNotWritten() throws {
         var raft = follower(terms: [1])
         raft.step(Message(from: 2, to: 1, term: 1, body: .heartbeat(commit: 1, read: 0)))

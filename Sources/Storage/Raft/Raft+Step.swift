@@ -56,8 +56,9 @@ extension Raft {
     private mutating func admitOlder(_ message: Message) -> Bool {
         switch message.body {
         case .append, .heartbeat:
-            // The answer's term makes a leader step down that we cannot follow any more.
-            send(.appendRejected(index: 0, hintIndex: 0, hintTerm: 0), to: message.from)
+            // The answer's term makes a leader step down that we cannot follow any more. It asks
+            // for nothing, because the sender may lead our term by the time it arrives.
+            send(.heartbeatResponse(read: 0), to: message.from)
             return false
         case .preVote:
             send(.preVoteResponse(granted: false), to: message.from)
