@@ -109,6 +109,14 @@ struct NearMissTests {
         }
     }
 
+    @Test func aLogCanShowThatTheImageIsForAnotherArchitecture() throws {
+        let found = try #require(
+            findings(try Shop(exited(1)).view).first { $0.reason == "Crashed" })
+        for (line, isNamed) in [("unknown mode", false), ("exec /app: exec format error", true)] {
+            #expect("\(found.weighing(log: [line]).nextStep)".contains("architecture") == isNamed)
+        }
+    }
+
     @Test func aPlanNamesNothingBeyondTheSources() throws {
         var view = try Shop("secret/login metadata.namespace other").view
         view.allowsComparisons = false

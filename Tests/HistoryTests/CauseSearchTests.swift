@@ -277,6 +277,21 @@ struct CauseSearchTests {
         #expect(try await story.hasWorkedWithoutDependency() == !wasUp)
     }
 
+    @Test(arguments: ["redis", "web"])
+    func aNewServiceIsASuspectIfTheProgramReadsItsVariable(name: String) async throws {
+        var story = try Story.healthy()
+        let variable: JSON = ["name": "REDIS_HOST", "value": "10.0.0.1"]
+        story.patch(["spec": ["containers": [["name": "main", "image": "1", "env": [variable]]]]])
+        try story.run(crashes: false)
+        story.now += 1_000
+        let link = story.write(
+            ObjectID(.service, "shop", name), ["spec": ["clusterIP": "10.96.0.7"]])
+        let edit = story.patch(["spec": ["hostPID": true]])
+        try story.run(crashes: true)
+        let expected = name == "redis" ? "ambiguous([\(link), \(edit)])" : "likely \(edit)"
+        #expect(try await story.verdict() == expected)
+    }
+
     @Test(arguments: ["default", "other"]) func aLostRightIsASuspect(account: String) async throws {
         var story = try Story.healthy()
         let binding = ObjectID(.roleBinding, "shop", "reader")

@@ -17,7 +17,7 @@ extension Examination {
     private static let architectureFaults: [String] = [
         "no match for platform", "no matching manifest for", "no image found in",
     ]
-    private static let architectureAdvice: String =
+    static let architectureAdvice: String =
         "check that the image is built for the node's architecture, or select another node by "
         + "its label kubernetes.io/arch"
 

@@ -22,7 +22,11 @@ extension Examination {
                         + pod.workload.id.kubectl("edit"))
             }
         }
-        return absentServices(of: pod) + serviceVariables(of: pod) + rights
+        let architecture = Suspicion(
+            phrases: ["exec format error"],
+            evidence: ["its program is for another processor, or is a script without a #! line"],
+            next: Self.architectureAdvice)
+        return [architecture] + absentServices(of: pod) + serviceVariables(of: pod) + rights
     }
 
     /// The addresses in the pod's settings that stand for no Service.
@@ -57,7 +61,7 @@ extension Examination {
         return view.all(.service, in: pod.object.namespace).prefix(Self.suspicionsMax * 4)
             .compactMap { service -> Suspicion? in
                 let (id, address) = (ObjectID(service), CoreV1.Service(service).spec.clusterIP)
-                let variable: String = id.name.uppercased().replacing("-", with: "_") + "_PORT"
+                let variable: String = id.variablePrefix + "PORT"
                 guard !address.isEmpty, address != "None", !own.contains(variable) else {
                     return nil
                 }
@@ -69,4 +73,9 @@ extension Examination {
                     related: [id])
             }
     }
+}
+
+extension ObjectID {
+    /// How the names of the variables begin that this Service gives to pods.
+    package var variablePrefix: String { name.uppercased().replacing("-", with: "_") + "_" }
 }

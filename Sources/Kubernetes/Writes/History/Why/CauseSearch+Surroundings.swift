@@ -2,6 +2,7 @@ import Diagnosis
 import Documents
 import Kinds
 import Objects
+import PodRules
 import Views
 
 /// What a program may need although its pod does not refer to it. A running program often notices
@@ -10,6 +11,8 @@ struct PodSurroundings {
     var objects: [ObjectID] = []
     /// The labels of its pods, and of those behind the Services that its settings name.
     var podLabels: [[String: String]] = []
+    /// The Services that set a variable which the program probably reads.
+    var linkedServices: [ObjectID] = []
 }
 
 extension CauseSearch {
@@ -58,7 +61,25 @@ extension CauseSearch {
                 if selector.allSatisfy({ labels[$0] == $1 }) { result.append(ObjectID(object)) }
             }
         }
-        return PodSurroundings(objects: result + services.filter(view.lacks), podLabels: podLabels)
+        let linked: [ObjectID] = linkedServices(of: workload)
+        return PodSurroundings(
+            objects: result + services.filter(view.lacks) + linked, podLabels: podLabels,
+            linkedServices: linked)
+    }
+
+    /// A program that is given `REDIS_HOST` also reads `REDIS_PORT`. If the template leaves that
+    /// one out, the Service `redis` sets it to a URL.
+    private func linkedServices(of workload: Object) -> [ObjectID] {
+        let spec: CoreV1.PodSpec = workload.podTemplate.spec
+        guard spec.enableServiceLinks != false else { return [] }
+        let own: Set<String> = Set(spec.allContainers.flatMap { $0.env.map(\.name) })
+        return view.all(.service, in: workload.namespace)
+            .filter { !["", "None"].contains(CoreV1.Service($0).spec.clusterIP) }
+            .map { ObjectID($0) }
+            .filter {
+                own.contains($0.variablePrefix + "HOST")
+                    && !own.contains($0.variablePrefix + "PORT")
+            }
     }
 
     /// Whether the change of one of the `surroundings` may have taken something from the workload.
@@ -73,6 +94,7 @@ extension CauseSearch {
                     around.podLabels.contains { policy?.governs($0) == true }
                 }
         }
+        if before == nil, let after { return around.linkedServices.contains(ObjectID(after)) }
         guard let before, let workload = view[id] else { return false }
         switch before.kind {
         case .service: return after == nil
