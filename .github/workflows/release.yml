@@ -1,4 +1,4 @@
-# A tag such as v0.7.0 makes a draft release. The arm64 files are built, but untested.
+# A tag such as v0.8.0 makes a draft release. The arm64 files are built, but untested.
 name: Release
 on:
   push:

@@ -193,7 +193,9 @@ class KubectlTests(unittest.TestCase):
         for word in ("deployments", "po ", "configmaps", "namespaces"):
             self.assertIn(word, resources)
         self.assertIn("replicas", self.kubectl("explain", "deployment.spec").out)
-        self.assertIn("Server Version: v1.36", self.kubectl("version").out)
+        nodes = self.kubectl("get", "node/node-1", "-o", "jsonpath={..kubeletVersion}").out
+        self.assertRegex(nodes, r"^v1\.36\.")
+        self.assertIn(f"Server Version: {nodes}\n", self.kubectl("version").out)
         self.assertIn("is running at", self.kubectl("cluster-info").out)
         refused = self.kubectl("get", "--raw", "/apis/nothing/v1/things", check=False)
         self.assertIn("NotFound", refused.err)

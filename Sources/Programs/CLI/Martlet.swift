@@ -1,4 +1,5 @@
 public import ArgumentParser
+import Basics
 import CMartlet
 import Configuration
 import Host

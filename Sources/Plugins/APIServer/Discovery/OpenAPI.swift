@@ -1,3 +1,4 @@
+import Basics
 package import Documents
 package import Objects
 
@@ -49,7 +50,7 @@ package struct OpenAPI {
 
     /// The members before the paths.
     var head: JSON {
-        let info: JSON = ["title": "Kubernetes", "version": "v1.36.0"]
+        let info: JSON = ["title": "Kubernetes", "version": .string(MartletVersion.gitVersion)]
         return version == .v2
             ? ["swagger": "2.0", "info": info] : ["openapi": "3.0.0", "info": info]
     }

@@ -113,6 +113,6 @@ final class Metrics: MetricSource {
             value: String(watches.value))
         text.sample(
             "kubernetes_build_info", .gauge, "The served Kubernetes version.",
-            labels: "git_version=\"\(ServerVersion.gitVersion)\"", value: "1")
+            labels: "git_version=\"\(MartletVersion.gitVersion)\"", value: "1")
     }
 }

@@ -67,7 +67,7 @@ public final class ProcessRuntime: ContainerRuntime {
     let pool = NIOThreadPool(numberOfThreads: 4)
     let state: Locked<State>
 
-    public let version = "martlet://0.7.0"
+    public let version: String = "martlet://" + MartletVersion.own
     public let host: RuntimeHost
     public let images: ImageStore? = nil
     public let problem: String? = nil

@@ -1,5 +1,5 @@
 import ArgumentParser
-import HostFiles
+import Basics
 
 /// `martlet version`
 struct VersionCommand: ParsableCommand {

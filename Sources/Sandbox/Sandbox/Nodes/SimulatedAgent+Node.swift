@@ -65,7 +65,8 @@ extension SimulatedAgent {
                 ["type": "Hostname", "address": .string(profile.name)],
             ],
             "nodeInfo": [
-                "containerRuntimeVersion": "simulated://1", "kubeletVersion": "v1.36.1+martlet",
+                "containerRuntimeVersion": "simulated://1",
+                "kubeletVersion": .string(MartletVersion.gitVersion),
                 "operatingSystem": "linux", "architecture": .string(profile.architecture),
             ],
         ]

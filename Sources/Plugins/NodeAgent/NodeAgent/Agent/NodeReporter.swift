@@ -29,7 +29,6 @@ struct NodeReporter: Sendable {
 
     /// An unchanged status is written this often, as upstream.
     static let statusMilliseconds: UInt64 = 300_000
-    static let kubeletVersion = "v1.36.1+martlet"
 
     let access: ObjectAccess
     let nodeName: String
@@ -235,7 +234,7 @@ struct NodeReporter: Sendable {
             "bootID": .string(facts.bootID), "kernelVersion": .string(facts.kernel),
             "osImage": .string(facts.osImage),
             "containerRuntimeVersion": .string(runtime.version),
-            "kubeletVersion": .string(Self.kubeletVersion), "kubeProxyVersion": "",
+            "kubeletVersion": .string(MartletVersion.gitVersion), "kubeProxyVersion": "",
             "operatingSystem": "linux", "architecture": .string(facts.architecture),
         ]
         status["conditions"] = .array(conditions(stored["conditions"]?.elements ?? [], wall))

@@ -78,7 +78,7 @@ final class AgentMetrics: MetricSource {
     func write(to text: inout MetricsText) {
         text.sample(
             "kubernetes_build_info", .gauge, "Always 1.",
-            labels: "git_version=\"\(NodeReporter.kubeletVersion)\"", value: "1")
+            labels: "git_version=\"\(MartletVersion.gitVersion)\"", value: "1")
         for (labels, count) in terminations.withLock({ $0 }).sorted(by: { $0.key < $1.key }) {
             text.sample(
                 "kubelet_terminated_containers_total", .counter, "Containers that have ended.",
