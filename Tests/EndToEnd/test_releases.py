@@ -123,6 +123,7 @@ class Release05Tests(Release03Tests):
     release = "0.5"
     standard_class = "d4f46c76-078d-4695-a185-a7df3d21a01a"
     extends_pod_tokens = ""
+    turned_on_for_hosts = ()
 
     def check_features(self, cluster):
         super().check_features(cluster)
@@ -145,7 +146,8 @@ class Release05Tests(Release03Tests):
             for key in ("cluster", "hosts"))
         self.assertEqual([change["after"] for change in stored["history"]],
                          [{"history-retention": "7h"}])
-        self.assertEqual(for_hosts["values"], {"history-retention": "7h"})
+        self.assertEqual(for_hosts["values"], {
+            "history-retention": "7h", **dict.fromkeys(self.turned_on_for_hosts, "true")})
 
     def test_a_restart_keeps_the_environment_the_seals_and_the_cluster_version(self):
         directory = FOLDER / "cluster"
@@ -179,3 +181,4 @@ class Release06Tests(Release05Tests):
 class Release07Tests(Release06Tests):
     release = "0.7"
     standard_class = "d05af70a-f83b-4867-99a6-63e6304a86e7"
+    turned_on_for_hosts = "pod-topology-labels", "standard-kubelet-port"
