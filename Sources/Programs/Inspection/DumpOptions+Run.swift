@@ -25,8 +25,10 @@ extension DumpOptions {
                 Output.complain("reading \(one.path); no other replica is ahead")
             }
             return try place.decrypted(with: backupIdentity) { place in
+                if showSecrets { try OutputPath.makePrivate() }
                 if action == .repair {
-                    let report = RepairReport(place: place, target: operands[0], isAgreed: yes)
+                    let target: String = try OutputPath.folder(operands[0])
+                    let report = RepairReport(place: place, target: target, isAgreed: yes)
                     return try report.write(to: output) ? 0 : 3
                 }
                 guard let other else { return try show(place, output) ? 1 : 0 }

@@ -3,6 +3,7 @@ import Basics
 import Documents
 import Host
 import HostFiles
+import Inspection
 import Supervisor
 
 /// `martlet kubeconfig`
@@ -47,6 +48,7 @@ struct KubeconfigCommand: ReportingCommand, ClusterFlags {
         guard merge else {
             let text = String(decoding: own, as: UTF8.self)
             let outside: String? = try PublishedAPI.fromEnvironment()?.kubeconfig(from: text)
+            try OutputPath.makePrivate()
             return print(outside ?? text, terminator: "")
         }
         if let named { return say(try named.addContext()) }

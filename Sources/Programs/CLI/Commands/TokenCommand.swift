@@ -4,6 +4,7 @@ import ClusterSettings
 import Credentials
 import Glibc
 import HostFiles
+import Inspection
 import Supervisor
 
 /// How the commands that manage hosts find their server.
@@ -52,6 +53,7 @@ struct TokenCommand: ParsableCommand {
 
         func perform() async throws {
             let cluster: HostAdministration = try directory.open()
+            try OutputPath.makePrivate()
             let token: JoinToken = try await cluster.createToken(
                 role: role, seconds: seconds, description: description)
             print(token)

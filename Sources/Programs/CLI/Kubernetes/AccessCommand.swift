@@ -4,6 +4,7 @@ import ClusterSettings
 import Documents
 import Glibc
 import Host
+import Inspection
 import Supervisor
 import Tokens
 
@@ -74,6 +75,7 @@ struct AccessCommand: ParsableCommand {
             let config = try GrantedKubeconfig(
                 server: api.server, cluster: api.cluster,
                 published: PublishedAPI.fromEnvironment())
+            try OutputPath.makePrivate()
             let request: JSON = [
                 "name": .string(user), "role": .string(role), "seconds": .integer(seconds),
                 "namespaces": .array(namespace.map(JSON.string)),
@@ -94,12 +96,6 @@ struct AccessCommand: ParsableCommand {
 
         private func write(_ kubeconfig: JSON) throws {
             let bytes: Bytes = YAML.bytes(kubeconfig)
-            var output = stat()
-            if unsafe fstat(STDOUT_FILENO, &output) == 0, output.st_mode & S_IFMT == S_IFREG,
-                fchmod(STDOUT_FILENO, 0o600) != 0
-            {
-                say("warning: other users may be able to read the kubeconfig's file", to: 2)
-            }
             guard unsafe Glibc.write(STDOUT_FILENO, bytes, bytes.count) == bytes.count else {
                 throw CommandError("the grant was made, but its kubeconfig could not be written")
             }

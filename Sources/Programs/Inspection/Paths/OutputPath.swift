@@ -27,7 +27,22 @@ package struct OutputPath: Sendable, CustomStringConvertible {
         guard isatty(opened) == 0 else {
             throw CommandError("\(description) is a terminal; name a file, or pipe the output")
         }
+        try Self.makePrivate(opened, description)
         (file, stream) = (try Spool.makeGuardedFolder() + "/output", opened)
+    }
+
+    /// Call it before credentials are written to the descriptor. A shell creates the file of a
+    /// redirection with the user's umask, which usually lets everybody read it.
+    package static func makePrivate(
+        _ descriptor: Int32 = STDOUT_FILENO, _ name: String = "standard output"
+    ) throws(CommandError) {
+        var status = stat()
+        guard unsafe fstat(descriptor, &status) == 0, status.st_mode & S_IFMT == S_IFREG,
+            status.st_mode & 0o077 != 0
+        else { return }
+        guard fchmod(descriptor, 0o600) == 0 else {
+            throw Files.failure("cannot keep other users from reading", name)
+        }
     }
 
     /// Sends the finished file into the pipe, if there is one.
