@@ -37,6 +37,16 @@ class Pipes(unittest.TestCase):
         self.assertEqual(done.code, code, f"{line}: {done}")
         return done
 
+    def test_a_redirected_file_is_private(self):
+        for writer in WRITERS:
+            done = self.shell(f"umask 022; rm -f out; martlet {writer} - $D >out && stat -c %a out")
+            self.assertEqual(done.out, "600\n")
+
+    def test_a_time_without_a_zone_is_not_guessed(self):
+        done = self.shell("TZ=CET-1 martlet store snapshot restore none --data-dir new"
+                          " --to-time '2026-12-25 14:05:30'", code=64)
+        self.assertIn("may be UTC or local time", done.err)
+
     def test_a_pipe_gets_only_the_file(self):
         for writer in WRITERS:
             done = self.shell(f"martlet {writer} - $D | martlet store snapshot verify -")

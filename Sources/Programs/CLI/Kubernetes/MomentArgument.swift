@@ -4,22 +4,20 @@ import Basics
 import Glibc
 import History
 import Objects
-import Supervisor
 
 /// A point in the past on the command line.
 enum MomentArgument {
     /// Durations count from here, so that an argument means one time however often it is read.
     private static let start: WallTime = .now()
-    private static let hasNotedUTC: Locked<Bool> = Locked(false)
 
     /// Reads `--to-time`. It takes all that `undo --to` takes, but a number is always seconds since
-    /// 1970, and a date and time with seconds is in UTC unless it names a zone.
+    /// 1970, and a date and time with seconds needs its zone unless the user's is UTC. Scripts mean
+    /// UTC by that spelling, and people their local time.
     static func restoreTime(_ text: String) throws(ValidationError) -> WallTime {
         if let time = WallTime(written: text) {
-            if (try? zoned(text)) != text, offset(at: time) != 0,
-                !hasNotedUTC.withLock({ exchange(&$0, with: true) })
-            {
-                say("note: --to-time \(text) is read as UTC; add an offset for another zone", to: 2)
+            if (try? zoned(text)) != text, offset(at: time) != 0 {
+                throw ValidationError(
+                    "--to-time \(text) may be UTC or local time; add Z or an offset such as +01:00")
             }
             return time
         }
