@@ -241,6 +241,19 @@ import Testing
         #expect(flags.remarks.contains("\(path): odd is no setting of etcd: ignored"))
     }
 
+    @Test(arguments: [
+        ("client-transport-securty: {client-cert-auth: true}", "client-transport-securty is no"),
+        ("client-transport-security: {client-cert-aut: true}", "client-cert-aut is no"),
+        ("peer-transport-security: {peer-client-cert-auth: true}", "peer-client-cert-auth is no"),
+        ("host-whitelist: store.example", "Host header"),
+    ])
+    func aGuardThatWouldBeIgnoredIsRefused(text: String, cause: String) throws {
+        let path = "/tmp/martlet-etcd-config-\(UUID().uuidString).yml"
+        defer { try? FileManager.default.removeItem(atPath: path) }
+        try text.write(toFile: path, atomically: false, encoding: .utf8)
+        #expect(failure("--config-file \(path)").contains(cause))
+    }
+
     @Test func `Plaintext has an opt-in, which metrics do not need`() throws {
         #expect(try parse("--listen-metrics-urls http://0.0.0.0:1").1.listenMetrics.count == 1)
         let peers = "--listen-peer-urls http://localhost:1,http://127.0.0.1:1,http://[fd00::1]:1"

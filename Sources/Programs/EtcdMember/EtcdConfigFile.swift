@@ -42,7 +42,12 @@ struct EtcdConfigFile {
             }
             let names: [String] = [prefix + member.key, Self.certificateFlag(member.key, prefix)]
             guard let flag = names.lazy.compactMap(EtcdFlag.named).first else {
-                unknownKeys.append(member.key)
+                // A misspelt security setting or section would leave the store open.
+                if place != path && member.value != "" || member.value.objectValue != nil {
+                    problems.add("\(place): \(member.key) is no setting of etcd")
+                } else {
+                    unknownKeys.append(member.key)
+                }
                 continue
             }
             do {

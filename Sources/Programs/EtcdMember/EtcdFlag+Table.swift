@@ -126,7 +126,7 @@ extension EtcdFlag {
         .handled("tls-min-version", "for clients; peers always use TLS 1.3"),
         .handled("tls-max-version", "for clients"),
         .ignored("cors", "no CORS headers are sent"),
-        .ignored("host-whitelist", "the Host header is not checked"),
+        .refused("host-whitelist", "the Host header is not checked; use TLS", harmless: ["*"]),
         .handled(
             "auth-token",
             "simple, or jwt,sign-method=ES256,priv-key=FILE,pub-key=FILE,ttl=5m; with pub-key alone"
