@@ -200,7 +200,8 @@ class StoreStatusTests(unittest.TestCase):
             self.assertEqual([row["ROLE"] for row in rows.values()],
                              ["no leader", "unreachable", "unreachable"])
             for saver in savers:
-                done = store(f"{members.client(2)},{survivor}", *saver, root)
+                done = store(f"{members.client(2)},{survivor}", *saver, root, check=False)
+                self.assertEqual(done.code, 3)
                 self.assertIn("revision 2,", done.out)
                 self.assertIn("possibly behind", done.err)
             members.ctl("--dial-timeout=30s", root, "snapshot", "save", file + ".etcdctl")

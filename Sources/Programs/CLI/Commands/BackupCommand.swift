@@ -91,7 +91,7 @@ struct BackupCommand: ParsableCommand {
             let copy: BackupSettings? =
                 remote.request.isEmpty
                 ? nil : try BackupSettings.resolve(remote.request, in: place.directory.load())
-            let (report, aside) = try await save(maker, to: output.file)
+            let (report, aside, copySource) = try await save(maker, to: output.file)
             try await onThread { try output.deliver() }
             if !output.isStream {
                 try? BackupListing.noteSaved(output.file, in: place.directory.load())
@@ -112,17 +112,19 @@ struct BackupCommand: ParsableCommand {
                 ).copy
                 print("copied to \(sent)")
             }
+            let saved: String = output.isStream ? "the backup" : file
+            if let copySource { throw CommandError.possiblyBehind(saved, from: copySource) }
             guard !report.isComplete else { return }
             let examples: [String] = report.contents?.summary.examples ?? []
-            let saved: String = output.isStream ? "the backup" : file
             throw CommandError(
                 "\(saved) is saved but incomplete: \(examples.joined(separator: "; "))",
                 exitCode: 3)
         }
 
-        /// Also returns the new name of the earlier file, if that is kept.
+        /// Also returns the new name of the earlier file, if that is kept, and the replica whose
+        /// copy was saved for lack of a quorum.
         private func save(_ maker: BackupMaker, to file: String) async throws
-            -> (BackupReport, aside: String?)
+            -> (BackupReport, aside: String?, copySource: GRPCChannel.Endpoint?)
         {
             let (mode, scratch) = (mode, file + ".martlet-scratch")
             // The lock keeps two commands off one file. A killed one may have left files.
@@ -139,14 +141,14 @@ struct BackupCommand: ParsableCommand {
             let stopped: BackupReport? = try await onThread {
                 try maker.saveStopped(mode, to: staged, scratch: scratch)
             }
-            let report: BackupReport =
-                if let stopped { stopped } else { try await saveRunning(maker, to: staged) }
+            let (report, copySource): (BackupReport, GRPCChannel.Endpoint?) =
+                if let stopped { (stopped, nil) } else { try await saveRunning(maker, to: staged) }
             let aside: String? = try await onThread {
                 try report.setAside(file)
             }
             try Files.rename(staged, to: file)
             try Files.syncFolder(of: file)
-            return (report, aside)
+            return (report, aside, copySource)
         }
 
         /// One that has applied every write that was acknowledged so far.
@@ -163,7 +165,7 @@ struct BackupCommand: ParsableCommand {
 
         private func saveRunning(
             _ maker: BackupMaker, to path: String
-        ) async throws -> BackupReport {
+        ) async throws -> (BackupReport, copySource: GRPCChannel.Endpoint?) {
             let connection: StoreConnection = try await place.connect()
             let snapshot: String = path + ".snapshot"
             let part = try DownloadFile(snapshot)
@@ -174,11 +176,10 @@ struct BackupCommand: ParsableCommand {
                 throw CommandError(
                     "the connection to the store broke; nothing was saved: \(error.reasons)")
             }
-            if download.copySource != nil {
-                print("note: the store has no quorum, so the backup may lack the last writes")
+            let report: BackupReport = try await onThread { [mode] in
+                try maker.save(snapshot: snapshot, mode, to: path)
             }
-            return try await onThread { [mode] in try maker.save(snapshot: snapshot, mode, to: path)
-            }
+            return (report, download.copySource)
         }
     }
 

@@ -31,9 +31,11 @@ extension StoreConnection {
     }
 }
 
-/// Tells the user that a snapshot is the copy of a member without a quorum.
-func warnOfCopy(_ file: String, from endpoint: GRPCChannel.Endpoint) {
-    say(
-        "warning: \(file) is possibly behind: it is the copy of \(endpoint.address), which no"
-            + " quorum has confirmed, and may lack acknowledged writes", to: 2)
+extension CommandError {
+    /// The file is written, but a job that saves every night must not take it for a current one.
+    static func possiblyBehind(_ file: String, from endpoint: GRPCChannel.Endpoint) -> Self {
+        CommandError(
+            "\(file) is saved, but possibly behind: it is the copy of \(endpoint.address), which no"
+                + " quorum has confirmed, and may lack acknowledged writes", exitCode: 3)
+    }
 }

@@ -18,7 +18,7 @@ struct StoreExport: ReportingCommand {
             FILE is verified and written atomically. `etcdutl snapshot restore` and `martlet store \
             import` accept it. `martlet store snapshot save` writes a smaller file that only \
             Martlet reads. Without a quorum, it exports the newest copy that an endpoint has, and \
-            warns that it is possibly behind.
+            exits with 3.
             """)
 
     @OptionGroup var connection: StoreConnectionOptions
@@ -30,17 +30,20 @@ struct StoreExport: ReportingCommand {
         let connection = try await StoreConnection(connection)
         let part = try DownloadFile(partOf: output)
         defer { part.close() }
+        let done: DatabaseDownload.Done
         do {
-            let done = try await download(connection, into: part)
+            done = try await download(connection, into: part)
             do throws(EtcdDatabaseError) { try EtcdDatabase.checkHash(part.path) } catch {
                 throw CommandError("what came is not whole: \(error)")
             }
             try part.finish(as: output)
             print("exported revision \(done.revision), \(byteText(done.bytes)) to \(output)")
-            if let source = done.copySource { warnOfCopy(output.description, from: source) }
         } catch {
             unsafe unlink(part.path)
             throw error
+        }
+        if let source = done.copySource {
+            throw CommandError.possiblyBehind(output.description, from: source)
         }
     }
 

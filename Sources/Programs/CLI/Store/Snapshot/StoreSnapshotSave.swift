@@ -18,7 +18,7 @@ struct StoreSnapshotSave: ReportingCommand {
             Works through any replica and resumes after a broken connection. An interrupted save \
             can be rerun within ten minutes and resumes from FILE.part and FILE.part.from. FILE is \
             verified and written atomically. Without a quorum, it saves the newest copy that an \
-            endpoint has, and warns that it is possibly behind.
+            endpoint has, and exits with 3.
             """)
 
     @OptionGroup var connection: StoreConnectionOptions
@@ -30,8 +30,8 @@ struct StoreSnapshotSave: ReportingCommand {
         let connection = try await StoreConnection(connection)
         let part = try DownloadFile(partOf: output)
         defer { part.close() }
+        var download = SnapshotDownload(connection, into: part)
         do {
-            var download = SnapshotDownload(connection, into: part)
             try await download.run()
             let status = try snapshotStatus(part.path)
             SnapshotResumeNote.remove(beside: part.path)
@@ -39,7 +39,6 @@ struct StoreSnapshotSave: ReportingCommand {
             print(
                 "saved revision \(status.header.revision), \(status.header.keys) keys,"
                     + " \(byteText(status.bytes)) to \(output)")
-            if let source = download.copySource { warnOfCopy(output.description, from: source) }
         } catch let error as SnapshotDownload.Interrupted {
             // What came for a pipe is not kept.
             throw CommandError(output.isStream ? error.reasons : error.description)
@@ -47,6 +46,9 @@ struct StoreSnapshotSave: ReportingCommand {
             unsafe unlink(part.path)
             SnapshotResumeNote.remove(beside: part.path)
             throw error
+        }
+        if let source = download.copySource {
+            throw CommandError.possiblyBehind(output.description, from: source)
         }
     }
 }
