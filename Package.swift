@@ -496,7 +496,7 @@ let unitTests: [Target] = [
     tests("ResticRepair", "ResticRepair"),
     tests("Migration", "Migration Crypto CryptoExtras"),
     tests("NetworkBudget", "NetworkBudget"),
-    tests("NodeAgent", "CRI NodeAgent ProcessRuntime NIOCore NIOPosix"),
+    tests("NodeAgent", "CRI NodeAgent ProcessRuntime Logging NIOCore NIOPosix"),
     tests("ObjectCache", "Reconciling TestSupport"),
     tests("Objects", "Kinds"),
     tests("PKI", "PKI"),
