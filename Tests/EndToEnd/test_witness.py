@@ -61,7 +61,9 @@ class JoinedWitness(unittest.TestCase):
             "martlet", "store", "get", "key", *data, check=False).err)
         self.assertIn("/default/without-w", s1.run(
             "martlet", "store", "get", "--serializable", "--prefix", "--keys-only", "/", *data).out)
-        self.assertIn("no quorum", s1.run("martlet", "backup", "save", "old").out)
+        saved = s1.run("martlet", "backup", "save", "old", check=False)
+        self.assertEqual(saved.code, 3)
+        self.assertIn("no quorum", saved.err)
         self.assertNotIn("left out", s1.run("martlet", "support-bundle", "bundle.tgz").out)
 
 
