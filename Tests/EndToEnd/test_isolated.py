@@ -190,6 +190,9 @@ class APlainUser(unittest.TestCase):
             "apiVersion": "networking.k8s.io/v1", "kind": "NetworkPolicy",
             "metadata": {"name": "closed"}, "spec": {"podSelector": {}}}))
         wait_for("the policy", lambda: self.fetch("http://web").code != 0)
+        # No link-local address leads around the policy.
+        interfaces = self.kubectl("exec", "db-0", "--", "cat", "/proc/net/if_inet6").out
+        self.assertEqual([line.split()[-1] for line in interfaces.splitlines()], ["lo"])
         self.kubectl("delete", "networkpolicy/closed", "service/web")
         self.martlet("undo", "service/web", "--context=one", "--yes")
         wait_for("the undo", lambda: self.fetch("http://web").out == "one\n")

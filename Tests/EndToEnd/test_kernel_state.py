@@ -14,8 +14,8 @@ import unittest
 from cluster import MARTLET, Cluster, run, wait_for
 from dual_stack_cases import DUAL_STACK
 from images import require_containerd
-from network import HOST, NetworkCluster, require_isolated_root
-from pods import IDLE, PodTools, container, pod
+from network import HOST, NetworkCluster, Place, find_process, require_isolated_root
+from pods import IDLE, PodTools, container, mount, pod
 from policy_cases import pods
 
 TABLE = "martlet-10.244.0.0"
@@ -237,6 +237,59 @@ class FailingClosed(Host):
             self.c.wait("a", self.service)
             self.admit("b")
             self.holds()
+
+
+class LinkLocal(PodTools, unittest.TestCase):
+    """In an IPv4 cluster no policy sees IPv6, so pods must not reach each other with it."""
+
+    def fetch(self, client, host):
+        return self.cluster.kubectl("exec", client, "--", "busybox", "timeout", "3", "busybox",
+                                    "wget", "-qO-", f"http://{host}/", check=False).out
+
+    def check(self, runtime):
+        self.cluster = Cluster(replicas=1, flags=["--runtime", runtime])
+        self.addCleanup(self.cluster.close)
+        self.cluster.up(seconds=300)
+        tag = f"link-local-{self.cluster.api_port}"
+        script = f"echo secret >/www/index.html; busybox httpd -h /www; {IDLE}"
+        self.create(
+            pod("db", container(command=["sh", "-c", script, tag],
+                                volumeMounts=[mount("www", "/www")]),
+                volumes=[{"name": "www", "emptyDir": {}}]),
+            pod("other", container(IDLE)))
+        self.until("other", lambda: self.fetch("other", self.status("db")["podIP"]) == "secret\n")
+        self.assertEqual(self.fetch("db", "[::1]"), "secret\n")
+        db = Place(find_process(tag))
+        self.create({"apiVersion": "networking.k8s.io/v1", "kind": "NetworkPolicy",
+                     "metadata": {"name": "closed"}, "spec": {"podSelector": {}}})
+        address = self.status("db")["podIP"]
+        wait_for("the policy", lambda: self.fetch("other", address) == "")
+        mac = json.loads(db.run("ip", "-j", "link", "show", "eth0").out)[0]["address"].split(":")
+        link_local = "fe80::{:x}{}:{}ff:fe{}:{}{}".format(int(mac[0], 16) ^ 2, *mac[1:])
+        self.assertEqual(self.fetch("other", f"[{link_local}%eth0]"), "")
+
+        def addresses():
+            return db.run("ip", "-6", "-o", "address", "show", "dev", "eth0").out
+
+        self.assertEqual(addresses(), "")
+
+        # An agent may end before it has set up a pod's interface, which is left to the next one.
+        agent = self.cluster.pid("node-1")
+        os.kill(agent, signal.SIGSTOP)
+        try:
+            db.run("sysctl", "net.ipv6.conf.eth0.disable_ipv6=0")
+            wait_for("a link-local address", lambda: "fe80::" in addresses())
+        finally:
+            os.kill(agent, signal.SIGKILL)
+        wait_for("its removal", lambda: addresses() == "", seconds=60)
+
+    def test_processes_have_ipv6_only_on_loopback(self):
+        require_isolated_root()
+        self.check("process")
+
+    def test_containers_have_ipv6_only_on_loopback(self):
+        require_containerd()
+        self.check("containerd")
 
 
 class HostPorts(PodTools, Wrapped):

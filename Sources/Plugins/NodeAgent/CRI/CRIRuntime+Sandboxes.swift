@@ -15,7 +15,16 @@ extension CRIRuntime {
             // The CNI plugin `bridge` 1.1 does not announce a pod's addresses.
             network.forgetNeighbours([IPAddress(sandbox.ip), IPAddress(sandbox.ipv6)])
             if let id: String = state.value.sandboxes[sandbox.id]?.runtimeID {
-                try await host.blocking { [network] in network.announce(sandbox: id) }
+                do throws(RuntimeError) {
+                    try await host.blocking("CreatePodSandboxError") { [network] in
+                        try network.disableUnusedIPv6(of: .ofSandbox(id: id))
+                        network.announce(sandbox: id)
+                    }
+                } catch {
+                    // The next attempt finds this sandbox, and ends up here again.
+                    state.update { $0.sandboxes[sandbox.id]?.pod.isReady = false }
+                    throw error
+                }
             }
             try await stopIfUnserved(sandbox, nameservers: configuration.resolver.nameservers)
             warnIfOutsideRange(sandbox)

@@ -130,7 +130,7 @@ package struct PodNetwork: Sendable {
         {
             error = unsafe martlet_add_ipv6(pid, "eth0", own.bytes, 64, router.bytes)
         }
-        if error == 0 { Self.announce(in: "/proc/\(pid)/ns/net", through: link) }
+        if error == 0 { Self.announce(in: Self.namespace(of: pid), through: link) }
         return error
     }
 
@@ -151,17 +151,26 @@ package struct PodNetwork: Sendable {
         while link(hostEnd, lacks: UInt8(IFF_RUNNING)), MonotonicTime.now() < deadline {
             usleep(1_000)
         }
-        let other: Int32 = unsafe open(namespace, O_RDONLY | O_CLOEXEC)
-        guard other >= 0 else { return }
+        try? inNamespace(namespace) {
+            KernelSettings.set("ipv4/conf/eth0/arp_notify", to: "1")
+            KernelSettings.set("ipv6/conf/eth0/ndisc_notify", to: "1")
+            // Setting the same hardware address counts as a change, which the kernel announces.
+            var address: Bytes = request(for: "eth0")
+            if control(SIOCGIFHWADDR, &address) { _ = control(SIOCSIFHWADDR, &address) }
+        }
+    }
+
+    static func namespace(of pid: Int32) -> String { "/proc/\(pid)/ns/net" }
+
+    /// Runs `body` with this thread in the network namespace at `path`.
+    static func inNamespace(_ path: String, _ body: () throws -> Void) throws {
+        let other: Int32 = unsafe open(path, O_RDONLY | O_CLOEXEC)
+        guard other >= 0 else { throw FileError(operation: "open", path: path, code: errno) }
         defer { close(other) }
         let own: Int32 = martlet_enter_network(other)
-        guard own >= 0 else { return }
+        guard own >= 0 else { throw KernelError("cannot enter \(path): \(errnoText(-own))") }
         defer { martlet_leave_network(own) }
-        KernelSettings.set("ipv4/conf/eth0/arp_notify", to: "1")
-        KernelSettings.set("ipv6/conf/eth0/ndisc_notify", to: "1")
-        // Setting the same hardware address counts as a change, which the kernel announces.
-        var address: Bytes = request(for: "eth0")
-        if control(SIOCGIFHWADDR, &address) { _ = control(SIOCSIFHWADDR, &address) }
+        try body()
     }
 
     /// Call this when a pod has got the addresses. The host would otherwise go on sending to the

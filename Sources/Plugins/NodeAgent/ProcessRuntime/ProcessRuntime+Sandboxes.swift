@@ -146,12 +146,15 @@ extension ProcessRuntime {
                     "CreatePodSandboxError", "\(path) ended with \(code) \(log.suffix(300))"))
         }
         guard hasNetwork, let address = PodNetwork.parse(sandbox.ip) else { return .success(pid) }
-        let error: Int32 = state.withLock { $0.network }.attach(pid, address: address)
-        guard error == 0 else {
+        let network: PodNetwork = state.withLock { $0.network }
+        do {
+            let code: Int32 = network.attach(pid, address: address)
+            guard code == 0 else { throw RuntimeError("CreatePodSandboxError", errnoText(code)) }
+            try network.disableUnusedIPv6(of: .named(network.linkName(address), pid: pid))
+        } catch {
             Files.remove(directory.path + "/shim.sock")
-            return .failure(
-                RuntimeError(
-                    "CreatePodSandboxError", "the pod's network: \(errnoText(error))"))
+            let cause: String = (error as? RuntimeError)?.message ?? "\(error)"
+            return .failure(RuntimeError("CreatePodSandboxError", "the pod's network: \(cause)"))
         }
         return .success(pid)
     }

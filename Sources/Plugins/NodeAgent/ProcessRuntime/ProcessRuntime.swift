@@ -125,7 +125,8 @@ public final class ProcessRuntime: ContainerRuntime {
                 guard !one.isStopping, !one.usesHostNetwork,
                     let address = PodNetwork.parse(one.sandbox.ip)
                 else { continue }
-                pods.append((one.sandbox, .named(state.network.linkName(address))))
+                pods.append(
+                    (one.sandbox, .named(state.network.linkName(address), pid: one.shimPID)))
             }
             return pods
         }

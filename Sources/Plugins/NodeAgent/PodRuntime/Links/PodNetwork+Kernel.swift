@@ -8,9 +8,10 @@ import PluginParameters
 
 /// Keeps running pods connected when something else on the host changes the kernel's state.
 extension PodNetwork {
-    /// How to find the host's end of a pod's link.
+    /// How to find both ends of a pod's link.
     package enum PodLink: Sendable {
-        case named(String)
+        /// The host's end, and a process in the pod's network namespace.
+        case named(String, pid: Int32)
         case ofSandbox(id: String)
     }
 
@@ -31,6 +32,7 @@ extension PodNetwork {
         await withDiscardingTaskGroup { tasks in
             tasks.addTask { await keepLinks(attachments, kernel) }
             tasks.addTask { await reportLostLinks(of: running, attachments, kernel) }
+            tasks.addTask { await disableUnusedIPv6(of: running, kernel) }
             guard let hostPorts else { return }
             for case let pods? in [range, ipv6Range] {
                 tasks.addTask { await hostPorts.keep(in: pods, attachments, kernel) }
@@ -102,7 +104,7 @@ extension PodNetwork {
             for (pod, link) in running() {
                 let name: String? =
                     switch link {
-                    case .named(let text): text
+                    case .named(let text, _): text
                     case .ofSandbox(let id): sandboxes.first(where: { $0.id == id })?.link
                     }
                 guard let name, unsafe if_nametoindex(name) == 0, errno == ENODEV else { continue }
