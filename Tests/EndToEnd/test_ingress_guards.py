@@ -78,10 +78,12 @@ class CookieWall(Doorman):
 
 
 class SignInServer(Doorman):
-    """An authentication server that has only the path /oauth2/auth."""
+    """An authentication server that has only these paths."""
+
+    PATHS = "/oauth2/auth", "/verify", "/api/verify", "/"
 
     def do_GET(self):
-        if self.path != "/oauth2/auth":
+        if self.path not in self.PATHS:
             del self.headers["Cookie"]
             self.headers["Cookie"] = "404"
         super().do_GET()
@@ -102,7 +104,7 @@ class Guards(unittest.TestCase):
         run(["iptables", "-I", *forward])
         self.addCleanup(run, ["iptables", "-D", *forward])
         self.web, self.doorman = Backend(), Backend()
-        self.doorman.RequestHandlerClass = Doorman
+        self.doorman.RequestHandlerClass = SignInServer
         self.addCleanup(self.web.kill)
         self.addCleanup(self.doorman.kill)
         install(self.cluster)
@@ -169,17 +171,16 @@ class Guards(unittest.TestCase):
         wait_for("no faults", lambda: "has lost its rule" not in report.read_text())
 
     def test_a_site_approves_nobody_before_the_server_has_its_rule(self):
-        page, sso = Backend(), Backend()
-        page.RequestHandlerClass, sso.RequestHandlerClass = OnePage, SignInServer
+        page = Backend()
+        page.RequestHandlerClass = OnePage
         self.addCleanup(page.kill)
-        self.addCleanup(sso.kill)
         servers = {"admin": "www.test", "looped": "www.test:80", "staff": "routed.test",
                    "wiki": "sso.test", "unsure": "page.test"}
         self.apply(*service("web", [self.web.port]), *service("doorman", [self.doorman.port]),
                    *service("page", [page.port]), ingress("page", "page"), ingress("www", "web"),
                    gateway("main", listener("own", self.port, hostname="routed.test")),
                    route("front", rule("web"), hostnames=[]),
-                   *service("sso", [sso.port]), ingress("sso", "sso"),
+                   ingress("sso", "doorman"),
                    *(annotated(name, auth_url=f"http://{host}/oauth2/auth")
                      for name, host in servers.items()))
 
@@ -196,38 +197,40 @@ class Guards(unittest.TestCase):
                         self.cluster.directory + "/kubeconfig"], check=False).out
 
         wait_for("the site", lambda: ask(self.port, "routed.test")["status"] == 200)
-        self.assertEqual(seen(), [500, 500, 500, 401, 200])
-        self.assertEqual(seen(**SIGNED_IN), [500, 500, 500, 200, 200])
-        closed = dict.fromkeys(["admin-web", "looped-web", "staff-web"], "BackendNotFound")
-        wait_for("the events", lambda: warnings() == closed | {"unsure-web": "RouteUnguarded"})
-        wait_for("the finding", lambda: "may admit clients" in why(), seconds=60)
+        self.assertEqual(seen(), [500, 500, 500, 401, 500])
+        self.assertEqual(seen(**SIGNED_IN), [500, 500, 500, 200, 500])
+        closed = {name + "-web": "BackendNotFound" for name in servers if name != "wiki"}
+        wait_for("the events", lambda: warnings() == closed)
+        wait_for("the finding", lambda: "is closed by the proxy" in why(), seconds=60)
         self.apply(*(annotated(name, "doorman", ["/oauth2"]) for name in ("www", "page")),
                    route("login", rule("doorman", prefix("/oauth2")), hostnames=[]))
         wait_for("the guards", lambda: seen() == [401] * 5)
         self.assertEqual(seen(**SIGNED_IN), [200] * 5)
-        wait_for("no finding", lambda: "may admit clients" not in why(), seconds=60)
+        wait_for("no finding", lambda: "is closed by the proxy" not in why(), seconds=60)
 
-    def test_a_site_that_redirects_strangers_is_not_taken_for_a_server(self):
+    def check_that_customers_stay_out(self, site, **credentials):
         shop = Backend()
-        shop.RequestHandlerClass = CookieWall
+        shop.RequestHandlerClass = site
         self.addCleanup(shop.kill)
         self.apply(*service("web", [self.web.port]), *service("shop", [shop.port]),
                    ingress("shop", "shop"), annotated("admin", auth_url="http://shop.test/auth"))
-        wait_for("the route", lambda: self.statuses(["admin.test"], Cookie="lang=en")
-                 == {"admin.test": 200})
-        wait_for("the event", lambda: "RouteUnguarded" in self.cluster.kubectl("get", "events").out)
+        statuses = set()
+
+        def is_reported():
+            # The second request meets the stored verdict.
+            for _ in range(2):
+                statuses.add(ask(self.port, "admin.test", **credentials)["status"])
+            return "cannot be told from an ordinary" in self.cluster.kubectl("get", "events").out
+
+        wait_for("the event", is_reported)
+        self.assertEqual(statuses, {500})
+
+    def test_a_site_that_redirects_strangers_is_not_taken_for_a_server(self):
+        self.check_that_customers_stay_out(CookieWall, Cookie="lang=en")
 
     def test_a_site_with_its_own_login_is_not_taken_for_a_server(self):
         # Like a shop, this backend refuses strangers and serves its customers at every path.
-        self.apply(*service("web", [self.web.port]), *service("shop", [self.doorman.port]),
-                   ingress("shop", "shop"), annotated("admin", auth_url="http://shop.test/auth"))
-        wait_for("the route", lambda: self.statuses(["admin.test"], **SIGNED_IN)
-                 == {"admin.test": 200})
-        self.assertEqual(self.statuses(["admin.test"]), {"admin.test": 401})
-        wait_for("the event", lambda: "RouteUnguarded" in self.cluster.kubectl("get", "events").out)
-        wait_for("the finding", lambda: "may admit clients" in run(
-            [MARTLET, "why", "ingress/admin-web", "--kubeconfig",
-             self.cluster.directory + "/kubeconfig"], check=False).out, seconds=60)
+        self.check_that_customers_stay_out(Doorman, **SIGNED_IN)
 
     def test_no_request_gets_through(self):
         chance = random.Random(SEED)

@@ -9,22 +9,17 @@ private func trial(_ statuses: Int...) -> CatchAllTrial {
 }
 
 @Test func `Only a refusal of a stranger shows an authentication server`() {
-    for status in [302, 307, 400, 404] { #expect(trial(status) == .ended(.unclear)) }
+    for status in [200, 204, 302, 307, 400, 404, 500] { #expect(trial(status) == .ended(.site)) }
     for status in [408, 429, 502, 503, 504] {
         #expect(trial(status) == .failed)
-        #expect(trial(200, status) == .failed)
         #expect(trial(401, status) == .failed)
-    }
-    for status in [200, 204, 500] {
-        #expect(trial(status, 200) == .ended(.site))
-        #expect(trial(status, 404) == .ended(.unclear))
     }
 }
 
 @Test(arguments: [401, 403])
 func `A site that refuses strangers at every path is not taken for a server`(refusal: Int) {
-    #expect(trial(refusal, refusal) == .ended(.unclear))
-    #expect(trial(refusal, 500) == .ended(.unclear))
+    #expect(trial(refusal, refusal) == .ended(.site))
+    #expect(trial(refusal, 500) == .ended(.site))
     for beside in [200, 302, 404, refusal == 401 ? 403 : 401] {
         #expect(trial(refusal, beside) == .ended(.server))
     }

@@ -50,11 +50,6 @@ extension Examination {
                 add(
                     "RouteUnusable", "has a part that the proxy cannot use",
                     next: "see \(id.kubectl("describe"))", under: firstFinding(about: id))
-            case .unguarded:
-                add(
-                    "RouteUnguarded", "may admit clients that have not signed in",
-                    next: "give the path of its auth-url a rule, or name the server's Service",
-                    under: nil)
             case .lost:
                 add(
                     "RouteLost",

@@ -4,8 +4,6 @@ public enum RouteFault: String, Sendable {
     case closed = "RouteClosed"
     /// The proxy cannot use a Secret or an endpoint of the route, or a limit is reached.
     case unusable = "RouteUnusable"
-    /// What answers the route's `auth-url` admits strangers, and may be no authentication server.
-    case unguarded = "RouteUnguarded"
     /// Requests keep failing.
     case failing = "RouteFailing"
     /// The latest requests failed, but too briefly or too long ago to tell that this lasts.

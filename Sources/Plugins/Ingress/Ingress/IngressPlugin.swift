@@ -224,13 +224,12 @@ public struct IngressPlugin: Sendable {
     /// Posts the routes whose `auth-url` may lead to the wrong backend, and returns their warnings.
     private func postSignInFaults() -> [EventRecord] {
         guard let routes: Routes = proxy.latestRoutes else { return [] }
-        let all: [(fault: RouteFault, event: EventRecord)] =
-            routes.pinWarnings(ports: listenerHost.ingressPorts).map { (.closed, $0) }
+        let events: [EventRecord] =
+            routes.pinWarnings(ports: listenerHost.ingressPorts)
             + proxy.catchAlls.warnings(for: routes)
         options.faults.set(
-            all.map { NetworkFault($0.fault, $0.event.regarding, $0.event.message) },
-            from: "route sign-ins")
-        return all.map(\.event)
+            events.map { NetworkFault(.closed, $0.regarding, $0.message) }, from: "route sign-ins")
+        return events
     }
 
     private func report(at wakeUps: AsyncStream<Void>, _ warnings: () async -> [EventRecord]) async

@@ -1,6 +1,5 @@
 import Basics
 import IngressRoutes
-import NetworkFaults
 import Objects
 import Reconciling
 import Streams
@@ -40,11 +39,11 @@ final class CatchAllVerdicts: Sendable {
     func record(_ entry: Entry) { entries.withLock { $0[entry.subject.guarded] = entry } }
 
     /// The warnings that still apply to these routes. Forgets all other verdicts that have expired.
-    func warnings(for routes: Routes) -> [(fault: RouteFault, event: EventRecord)] {
+    func warnings(for routes: Routes) -> [EventRecord] {
         let suspects: [RouteName: Entry] = entries.withLock {
             $0.filter { $0.value.verdict != .server }
         }
-        var found: [RouteName: (fault: RouteFault, event: EventRecord)] = [:]
+        var found: [RouteName: EventRecord] = [:]
         for rules in suspects.isEmpty ? [] : Array(routes.ingresses.hosts.values.values) {
             for (owner, server) in rules.authenticationServers {
                 let name = RouteName(namespace: owner.namespace, ingress: owner.identity.name)
@@ -58,26 +57,14 @@ final class CatchAllVerdicts: Sendable {
         }
         let (now, warned): (MonotonicTime, Set<RouteName>) = (.now(), Set(found.keys))
         entries.withLock { $0 = $0.filter { now < $0.value.expiry || warned.contains($0.key) } }
-        return found.values.sorted { $0.event.regarding < $1.event.regarding }
+        return found.values.sorted { $0.regarding < $1.regarding }
     }
 
-    private static func warning(_ entry: Entry, about owner: RouteOwner)
-        -> (fault: RouteFault, event: EventRecord)
-    {
-        let isClosed: Bool = entry.verdict == .site
-        let effect: String =
-            isClosed
-            ? "approves any request, so the route is closed"
-            : "cannot be told from an ordinary site, so the route may be open to everybody or to"
-                + " that site's users"
+    private static func warning(_ entry: Entry, about owner: RouteOwner) -> EventRecord {
         let message: String =
             "auth-url \"\(entry.subject.url)\" is answered by that host's rule for all paths, whose"
-            + " backend \(effect). Add the authentication server's rule for this path, or name its"
-            + " Service in auth-url"
-        let reason: String = isClosed ? "BackendNotFound" : RouteFault.unguarded.rawValue
-        return (
-            isClosed ? .closed : .unguarded,
-            EventRecord(.warning, reason, message, about: owner.identity)
-        )
+            + " backend cannot be told from an ordinary site, so the route is closed. Add the"
+            + " authentication server's rule for this path, or name its Service in auth-url"
+        return EventRecord(.warning, "BackendNotFound", message, about: owner.identity)
     }
 }

@@ -129,7 +129,7 @@ final class AuthenticationCheck: Downstream {
                 after: CatchAllTrial.Answer(
                     status: latest.status, contentType: latest.headers["content-type"]))
         } else if let verdict = verdicts.verdict(on: trial.subject) {
-            return verdict == .site ? refusal : approval
+            return verdict == .server ? approval : refusal
         }
         guard trial.state != .failed,
             let head = try? trial.state.question(of: rule, like: trial.values)
@@ -140,7 +140,7 @@ final class AuthenticationCheck: Downstream {
             verdicts.record(
                 CatchAllVerdicts.Entry(
                     subject: trial.subject, verdict: verdict, question: head, origin: trial.origin))
-            return verdict == .site ? refusal : approval
+            return verdict == .server ? approval : refusal
         }
         trial.approval = approval
         self.trial = trial

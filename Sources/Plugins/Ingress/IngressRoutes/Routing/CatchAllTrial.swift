@@ -12,7 +12,7 @@ import struct Streams.ServerURL
 package enum CatchAllTrial: Sendable, Equatable {
     /// The next question goes to `auth-url`, without credentials.
     case askAsStranger
-    /// The same question goes to a path beside it, which no server has.
+    /// After a refusal, the same question goes to a path beside it, which no server has.
     case askAtStrayPath(after: Answer)
     case ended(Verdict)
     /// The backend was busy or unreachable. The request is refused, and the next one tries again.
@@ -34,11 +34,8 @@ package enum CatchAllTrial: Sendable, Equatable {
     package enum Verdict: Sendable {
         /// It refuses a stranger at the path of `auth-url`, and answers otherwise beside that path.
         case server
-        /// It approves a stranger at any path, so its approval means nothing.
+        /// It answers in any other way, as a site could, so its approval means nothing.
         case site
-        /// A server whose sign-in is optional or that ignores the path answers like this. So does
-        /// a site's page, and a site that redirects or refuses every visitor who lacks its cookie.
-        case unclear
     }
 
     /// From the range for documentation, which no server exempts from signing in.
@@ -49,12 +46,9 @@ package enum CatchAllTrial: Sendable, Equatable {
         switch (self, answer.status) {
         case (.ended, _), (.failed, _): self
         case (_, 408), (_, 429), (_, 502...504): .failed
-        case (.askAsStranger, 300..<500) where !answer.isRefusal: .ended(.unclear)
-        case (.askAsStranger, _): .askAtStrayPath(after: answer)
-        case (.askAtStrayPath(let first), ..<500) where first.isRefusal:
-            .ended(answer == first ? .unclear : .server)
-        case (.askAtStrayPath, 200..<300): .ended(.site)
-        case (.askAtStrayPath, _): .ended(.unclear)
+        case (.askAsStranger, _): answer.isRefusal ? .askAtStrayPath(after: answer) : .ended(.site)
+        case (.askAtStrayPath(let refusal), ..<500) where answer != refusal: .ended(.server)
+        case (.askAtStrayPath, _): .ended(.site)
         }
     }
 
