@@ -60,8 +60,8 @@ package struct HistoryCost: Sendable {
         guard totalBytes > 0 else { return nil }
         // Half-empty pages can double a version's size. More than that is not the versions' doing.
         let stored: UInt64 = min(shortage.keyspaceBytes, 2 * totalBytes) + shortage.snapshotBytes
-        let scale: Double = Double(stored) / Double(totalBytes)
-        let freeable: Double = Double(newest.pastBytes) * scale
+        let scale = Double(stored) / Double(totalBytes)
+        let freeable = Double(newest.pastBytes) * scale
         guard freeable >= Double(shortage.missingBytes) / 2 else { return nil }
         let goal: Double = min(Double(shortage.wantedBytes), freeable * 0.9)
         return marks.first { Double($0.pastBytes) * scale >= goal }?.revision
