@@ -204,27 +204,27 @@ let modules: [Target] = [
     // Reads the objects that kube-apiserver stored in etcd.
     module("Kubernetes/Model/Migration", "CSodium Kinds Crypto CryptoExtras"),
     // Field ownership for server-side apply.
-    module("Kubernetes/Writes/FieldManagement", "Objects"),
+    module("Kubernetes/Pipeline/FieldManagement", "Objects"),
     // Who made each commit, when, and whether it was intent or state.
-    module("Kubernetes/Writes/Journal", "Kinds"),
+    module("Kubernetes/Pipeline/Journal", "Kinds"),
     // Who is asking.
     module("Kubernetes/Access/Identity", "Objects"),
     // One indexed cache per process.
     module("Kubernetes/PluginKit/ObjectCache", "Kinds Logging"),
     // The stages between a request and its commit.
-    module("Kubernetes/Writes/Pipeline", "FieldManagement Identity Journal ObjectCache Streams"),
+    module("Kubernetes/Pipeline/Pipeline", "FieldManagement Identity Journal ObjectCache Streams"),
     // What the agent and the network process keep on their host's disk.
     module("Kubernetes/PluginKit/HostState", "GatewayKinds Kinds Crypto Logging"),
     // Built-in admission plugins.
-    module("Kubernetes/Writes/Admission", "HostState Pipeline"),
+    module("Kubernetes/Pipeline/Admission", "HostState Pipeline"),
     // ServiceAccount tokens.
     module("Kubernetes/Access/Tokens", "Pipeline WebTokens Crypto"),
     // Authorization.
     module("Kubernetes/Access/RBAC", "PKI Tokens"),
     // Admission that users configure: webhooks, policies.
-    module("Kubernetes/Writes/DynamicAdmission", "Admission RBAC Logging NIOCore NIOPosix"),
+    module("Kubernetes/Pipeline/DynamicAdmission", "Admission RBAC Logging NIOCore NIOPosix"),
     // Registers the kinds that CRDs define.
-    module("Kubernetes/Writes/CustomResources", "Pipeline Logging"),
+    module("Kubernetes/Pipeline/CustomResources", "Pipeline Logging"),
     // What the store holds about addresses that move.
     module("Kubernetes/PluginKit/AddressRecords", "Kinds"),
     // What a network process fails to enforce or serve.
@@ -232,11 +232,11 @@ let modules: [Target] = [
     // Reads the cluster at one revision.
     module("Kubernetes/PluginKit/ClusterView", "ObjectCache"),
     // Finds what is broken, as a pure function.
-    module("Kubernetes/Diagnosis", "AddressRecords ClusterView GatewayKinds NetworkFaults PKI"),
+    module("Plugins/Why/Diagnosis", "AddressRecords ClusterView GatewayKinds NetworkFaults PKI"),
     // Decides the writes of an undo, as a pure function.
-    module("Kubernetes/Writes/Rewinding", "FieldManagement Journal"),
+    module("Plugins/Undo/Rewinding", "FieldManagement Journal"),
     // The reads and routes of the history API.
-    module("Kubernetes/Writes/History", "CustomResources Diagnosis Rewinding"),
+    module("Plugins/Undo/History", "CustomResources Diagnosis Rewinding"),
     // The format of kubeconfig files.
     module("Kubernetes/Access/Kubeconfigs", "Documents HTTP Host"),
     // Identity providers and access webhooks.
@@ -260,7 +260,7 @@ let modules: [Target] = [
     // Reads the kernel's routes.
     module("Kubernetes/PluginKit/KernelRoutes", "Host PluginParameters"),
     // What the store holds about the cluster's own configuration.
-    module("Kubernetes/ClusterSettings", "AddressRecords PluginParameters"),
+    module("Kubernetes/PluginKit/ClusterSettings", "AddressRecords PluginParameters"),
     // Restricted store access for agents and the network process.
     module("Kubernetes/Access/NodeGate", "AddressRecords GateCalls GatewayKinds Pipeline"),
     // Runs reconcilers on a `ClusterView`.
@@ -280,25 +280,25 @@ let modules: [Target] = [
     // Pod placement.
     module("Plugins/Scheduler", "Reconciling Logging NIOCore NIOPosix"),
     // Keeps the kernel's network state as it is wanted.
-    module("Plugins/KernelState", "HostState ObjectCache PluginParameters Stalls"),
+    module("Plugins/Network/KernelState", "HostState ObjectCache PluginParameters Stalls"),
     // A host's packet rules.
     module(
-        "Plugins/ServiceProxy",
+        "Plugins/Network/ServiceProxy",
         "AddressRecords KernelRoutes KernelState NetworkBudget NetworkFaults Crypto Logging "
             + "NIOCore NIOPosix"),
     // Assigns and announces addresses that move between hosts.
-    module("Plugins/Addresses", "AddressRecords Reconciling Logging"),
+    module("Plugins/Network/Addresses", "AddressRecords Reconciling Logging"),
     // The cluster's DNS server.
     module(
-        "Plugins/ClusterDNS",
+        "Plugins/Network/ClusterDNS",
         "CLDNS NetworkBudget NetworkFaults PluginParameters Logging NIOCore NIOPosix"),
     // Compiles Ingresses and Gateways into routes and statuses; pure.
     module(
-        "Plugins/Ingress/IngressRoutes",
+        "Plugins/Network/IngressRoutes",
         "AddressRecords CCrypt NetworkBudget NetworkFaults PluginParameters Crypto NIOCore NIOSSL"),
     // The HTTP proxy, and the loops that keep its routes current.
     module(
-        "Plugins/Ingress/Ingress",
+        "Plugins/Network/Ingress",
         "Disks IngressRoutes DequeModule Logging NIOCore NIOHTTP1 NIOPosix NIOSSL NIOTLS"),
     // Serves the pages in `dashboard/`.
     module("Plugins/Dashboard", "Backup Pipeline PortRoutes SignIn Crypto NIOPosix"),
@@ -331,11 +331,11 @@ let modules: [Target] = [
         "CSI Devices KubernetesClient Crypto Logging NIOCore NIOPosix"),
     // A cluster in memory, on simulated time.
     module(
-        "Sandbox/Sandbox",
+        "Plugins/Plan/Sandbox",
         "APIServer AgentCore Controllers Keyspace NodeGate Scheduler ServiceProxy HeapModule "
             + "Logging"),
     // What a change would do to a copy of a cluster.
-    module("Sandbox/Planning", "Sandbox"),
+    module("Plugins/Plan/Planning", "Sandbox"),
     // The library for writing plugins.
     module(
         "Libraries/MartletPlugin",
@@ -345,9 +345,9 @@ let modules: [Target] = [
     // The library that embeds a replica.
     module("Libraries/MartletStore", "LocalStore NIOCore NIOPosix"),
     // The backups that exist, with one verdict on each copy of a claim; pure.
-    module("Backups/Catalogue", "Basics"),
+    module("Plugins/Backups/Catalogue", "Basics"),
     // Decides the next work on backups, as a pure function.
-    module("Backups/BackupPlanner", "Catalogue"),
+    module("Plugins/Backups/BackupPlanner", "Catalogue"),
     // Keeps child processes running.
     module("Hosts/Supervisor", "Documents Stalls Logging"),
     // What flags ask for, as a data directory remembers it; imports no plugin.
@@ -371,22 +371,22 @@ let modules: [Target] = [
         "Hosts/Joining",
         "Addresses CRI Credentials HostPlan LocalStore PortRoutes ServiceProxy Logging NIOPosix"),
     // Verifies, encrypts and decrypts one backup file.
-    module("Backups/BackupFiles", "Backup Catalogue HostFiles"),
+    module("Plugins/Backups/BackupFiles", "Backup Catalogue HostFiles"),
     // Carries the data of local volumes to or from their nodes.
     module(
-        "Backups/VolumeCopies",
+        "Plugins/Backups/VolumeCopies",
         "Backup Catalogue Credentials NodeGate PortRoutes Rewinding Volumes Crypto Logging NIOCore "
             + "NIOPosix"),
     // Repairs a restic repository without losing anything that can still be read.
-    module("Backups/ResticRepair", "CSodium CZstd Host Crypto CryptoExtras"),
+    module("Plugins/Backups/ResticRepair", "CSodium CZstd Host Crypto CryptoExtras"),
     // Keeps backups in a folder, on a remote or in a repository.
     module(
-        "Backups/Destinations",
+        "Plugins/Backups/Destinations",
         "BackupFiles BackupPlanner ClusterSettings Replica ResticRepair VolumeCopies Crypto Logging"
     ),
     // Brings back a claim, a namespace or a cluster.
     module(
-        "Backups/Restoring",
+        "Plugins/Backups/Restoring",
         "Addresses Destinations EtcdAPI History Migration Scheduler Logging NIOCore"),
     // Keeps hosts in step with the cluster's settings.
     module("Hosts/SettingsSync", "Destinations Joining Logging"),

@@ -16,16 +16,16 @@ FAULTS = [
     ("tools/unquoted", "#!/bin/bash\necho $1\n", "SC2086"),
     ("Sources/Support/CNew/new.c", "int f(int x) { return 0; }\n", "unused-parameter"),
     ("tools/new/New.swift", "let  x = 1\n", "Spacing"),
-    ("Sources/Plugins/Ingress/Ingress/New.swift", "public import Scheduler\n", "of another plugin"),
+    ("Sources/Plugins/Network/Ingress/New.swift", "public import Scheduler\n", "of another plugin"),
     ("Sources/Storage/Store/New.swift", "import Objects\n", "not in a lower layer"),
     ("Sources/Plugins/Unknown/New.swift", "import Basics\n", "Unknown is not listed"),
     ("Sources/Support/Scheduler/New.swift", "import Basics\n", "Support/Scheduler is not listed"),
-    ("Sources/Plugins/ClusterDNS/New.swift", "import Keyspace\n", "part of the storage engine"),
+    ("Sources/Plugins/Network/ClusterDNS/New.swift", "import Keyspace\n", "part of the storage engine"),
     ("Sources/Plugins/Scheduler/New.swift", "import AgentCore\n", "not in a lower layer"),
     ("Sources/Plugins/NodeAgent/CRI/New.swift", "import Scheduler\n", "part of another plugin"),
     ("Sources/Hosts/HostFiles/New.swift", "import ClusterDNS\n", "is in PluginParameters"),
     ("Sources/Hosts/HostPlan/New.swift", "import Host\n", "is pure, but imports Host"),
-    ("Sources/Plugins/Ingress/IngressRoutes/New.swift", "import enum Host.Files\n", "is pure, but"),
+    ("Sources/Plugins/Network/IngressRoutes/New.swift", "import enum Host.Files\n", "is pure, but"),
     ("docs/file.md", "[a](missing.md)\n", "no such file"),
     ("docs/heading.md", "# One\n[a](#two)\n", "no such heading"),
 ]
@@ -132,7 +132,7 @@ class CheckTests(unittest.TestCase):
                 self.assertIn(message, self.changed_manifest(module, addition))
 
     def test_a_pure_module_may_import_a_value_by_name(self):
-        source = self.write("Sources/Plugins/Ingress/IngressRoutes/New.swift",
+        source = self.write("Sources/Plugins/Network/IngressRoutes/New.swift",
                             "import struct HTTP.HTTPHeaders\n")
         self.assertEqual(self.lint(source).code, 0)
 

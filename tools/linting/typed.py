@@ -9,7 +9,7 @@ GUARDED = tuple(f"Sources/{folder}/{name}" for folder, names in {
     "Kubernetes/Access": "Identity/ NodeGate/ RBAC/ SignIn/AccessWebhook SignIn/TokenWebhook"
                          " Tokens/",
     "Kubernetes/Model": "Kinds/Resource/DeviceClaims PodRules/",
-    "Kubernetes/Writes": "Admission/ DynamicAdmission/ History/Undo/ Pipeline/ Rewinding/",
+    "Kubernetes/Pipeline": "Admission/ DynamicAdmission/ History/Undo/ Pipeline/ Rewinding/",
     "Plugins": "Controllers/",
     "Plugins/APIServer": "Extensions/ResourceService+Admission Resources/Eviction"
                          " Resources/ResourceService+Eviction Resources/WritePipeline+Eviction"

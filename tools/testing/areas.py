@@ -27,9 +27,9 @@ AREAS: dict[str, Area] = {
         "Support/CCrypt/ Support/CTrust/"),
     "api": Area(
         "test_kubectl",
-        "Plugins/APIServer/ Kubernetes/Model/ Kubernetes/Writes/Admission/ "
-        "Kubernetes/Writes/CustomResources/ Kubernetes/Writes/DynamicAdmission/ "
-        "Kubernetes/Writes/FieldManagement/ Kubernetes/Writes/Pipeline/ "
+        "Plugins/APIServer/ Kubernetes/Model/ Kubernetes/Pipeline/Admission/ "
+        "Kubernetes/Pipeline/CustomResources/ Kubernetes/Pipeline/DynamicAdmission/ "
+        "Kubernetes/Pipeline/FieldManagement/ Kubernetes/Pipeline/Pipeline/ "
         "Kubernetes/PluginKit/ObjectCache/ Programs/Server/ControlPlane/ Support/HTTP/ "
         "Support/Documents/ Support/Streams/ Support/RE2/ Support/CRE2/ Support/CYAML/"),
     "access": Area(
@@ -45,30 +45,30 @@ AREAS: dict[str, Area] = {
         "Kubernetes/PluginKit/HostState/ Kubernetes/Access/NodeGate/ Kubernetes/Access/GateCalls/"),
     "network": Area(
         "test_services",
-        "Plugins/KernelState/ "
-        "Plugins/ServiceProxy/ Plugins/ClusterDNS/ Plugins/Addresses/ Programs/Server/Network/ "
+        "Plugins/Network/KernelState/ "
+        "Plugins/Network/ServiceProxy/ Plugins/Network/ClusterDNS/ Plugins/Network/Addresses/ Programs/Server/Network/ "
         "Kubernetes/PluginKit/AddressRecords/ Kubernetes/PluginKit/NetworkBudget/ Support/CLDNS/ "
         "Kubernetes/PluginKit/NetworkFaults/ Kubernetes/PluginKit/KernelRoutes/"),
     "ingress": Area("test_ingress", "Plugins/Ingress/ Kubernetes/Model/GatewayKinds/"),
     "history": Area(
         "test_rewind",
-        "Kubernetes/Writes/History/ Kubernetes/Writes/Journal/ Kubernetes/Writes/Rewinding/ "
+        "Plugins/Undo/History/ Kubernetes/Pipeline/Journal/ Plugins/Undo/Rewinding/ "
         "Programs/CLI/Kubernetes/"),
     "diagnosis": Area(
         "test_why",
-        "Kubernetes/Diagnosis/ Kubernetes/Writes/History/Why/ Sandbox/ Libraries/MartletTesting/ "
+        "Plugins/Why/Diagnosis/ Plugins/Undo/History/Why/ Sandbox/ Libraries/MartletTesting/ "
         "Hosts/Health/"),
     "backups": Area(
         "test_backup",
-        "Backups/ Storage/Backup/ Plugins/NodeAgent/Volumes/ Support/CSodium/ "
-        "Kubernetes/Model/Migration/ Kubernetes/Writes/Rewinding/Parts/ "
+        "Plugins/Backups/ Storage/Backup/ Plugins/NodeAgent/Volumes/ Support/CSodium/ "
+        "Kubernetes/Model/Migration/ Plugins/Undo/Rewinding/Parts/ "
         "Programs/CLI/Commands/Backup Programs/CLI/Commands/Volume"),
     "hosts": Area(
         "test_join",
         "Hosts/Joining/ Programs/Server/ Hosts/Supervisor/ Hosts/SettingsSync/ "
         "Hosts/Credentials/ Hosts/Launcher/ Hosts/HostPlan/ Support/Stalls/ "
         "Programs/ServerOptions/ "
-        "Hosts/Health/ Hosts/Maintenance/ Kubernetes/ClusterSettings/ Support/Host/"),
+        "Hosts/Health/ Hosts/Maintenance/ Kubernetes/PluginKit/ClusterSettings/ Support/Host/"),
     "commands": Area(
         "test_named_clusters",
         "Programs/CLI/ Programs/martlet/ Hosts/HostFiles/ Hosts/Isolation/ "
