@@ -15,7 +15,7 @@ struct InvocationTests {
         hosts=127.0.0.2 replicas=1; store-port=3379; api-port=7443; store-only; no-store-only
         plaintext store-only; read-leases; manifests=m; disable=dns,proxy; idle-tunnels=3
         log-level=error; log-format=json; plugin=/bin/sh; kubelet-arg=max-pods=9; offline-start=all
-        scheduler-config=@/scheduler.yaml; checked-scheduler-config=/f; proxy-mode=nftables
+        scheduler-config=@/scheduler.yaml; proxy-mode=nftables
         service-cidr=10.1.0.0/16,fd00:1::/112; cluster-cidr=10.2.0.0/16,fd00:2::/56
         dns-upstream=a.test=[::1]:54; nodeport-addresses=primary; ingress-port=81
         ingress-tls-port=444; ingress-trusted-proxies=10.0.0.1; proxy-health-port=0
@@ -42,7 +42,7 @@ struct InvocationTests {
         rejoin server=a; node-name=n; node-ip=192.0.2.1,2001:db8::1; node-external-ip=192.0.2.2
         node-label=a=b; node-taint=a:NoSchedule; cni-conf-dir=d; cni-bin-dir=d; tls-san=a.test
         api-address=none; address-pool=192.0.2.8/30; pod-network=direct; witness server=a
-        leader-priority=3; ingress-for-pods; no-ingress-for-pods; kind-mount=node-1:/a:ro:/b
+        leader-priority=3; kind-mount=node-1:/a:ro:/b
         """
         .replacing("OIDC", with: "oidc-issuer-url=a oidc-client-id=b")
         .replacing("ETCD", with: "store-endpoints=https://a:1 store-cert=c store-key=k")

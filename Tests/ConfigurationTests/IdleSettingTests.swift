@@ -96,7 +96,7 @@ struct IdleSettingTests {
             name forget data-dir config log-level log-format disable replicas hosts store-port
             api-port store-only no-store-only plaintext kind-label kind-mount cluster-init server
             token token-file rejoin node-name node-ip replica node describe-etcd-flags
-            checked-scheduler-config store-endpoints
+            store-endpoints
             """
         #expect(names == Set(expected.split(whereSeparator: \.isWhitespace).map(String.init)))
     }

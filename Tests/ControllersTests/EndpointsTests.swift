@@ -152,12 +152,10 @@ struct EndpointsTests {
         #expect(cluster.ingress(of: "new") == ["10.244.1.1"])
     }
 
-    @Test(arguments: [false, true])
-    func aSecondLoadBalancerIsHandedToTheLocalPoolUnlessItIsOlder(isOlder: Bool) throws {
-        let since = WallTime(seconds: isOlder ? 1 << 40 : 0)
+    @Test func aSecondLoadBalancerIsHandedToTheLocalPool() throws {
         let pool = try AddressPool(parsing: "10.244.0.128/25")
         var cluster = TestCluster([
-            LoadBalancerController(pool: .local(services: pool, gateways: pool, since: since))
+            LoadBalancerController(pool: .local(services: pool, gateways: pool))
         ])
         var node = cluster.create(.node, ["metadata": ["name": "node-1"]], in: "")
         node.status = [
@@ -167,8 +165,8 @@ struct EndpointsTests {
         cluster.put(node)
         for name in ["a", "b"] { cluster.addService(name, ["type": "LoadBalancer"]) }
         #expect(["a", "b"].map(cluster.ingress) == [["10.244.1.1"], []])
-        #expect(cluster.all(.service).flatMap(ServiceAddress.all).isEmpty == isOlder)
-        #expect(cluster.events.isEmpty != isOlder)
+        #expect(!cluster.all(.service).flatMap(ServiceAddress.all).isEmpty)
+        #expect(cluster.events.isEmpty)
     }
 
     @Test func aLoadBalancerGetsNoPortOfAHost() {

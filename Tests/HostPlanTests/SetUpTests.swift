@@ -86,7 +86,7 @@ struct LocalPlanTests {
         shape.keptNodes = ["node-1", "node-7"]
         var asked: [Int] = []
         _ = try LocalPlan(plain, cluster(shape), isInOwnNamespaces: false)
-            .network(over: cluster(shape), runtime: .process, now: WallTime(seconds: 1)) {
+            .network(over: cluster(shape), runtime: .process) {
                 asked.append($0)
                 return NetworkSettings()
             }

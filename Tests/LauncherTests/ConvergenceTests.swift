@@ -47,7 +47,6 @@ struct ConvergenceTests {
             let stored = host.directory.load()
             let inherited = try #require(try stored.settingFlagsFile.get()).inherited
             #expect(Setting.onInNewClusters.allSatisfy { inherited.has($0) })
-            #expect(try stored.network.opensIngressToPods)
             #expect(host.now.classes == ["standard"])
         }
     }

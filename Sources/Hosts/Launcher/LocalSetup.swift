@@ -147,7 +147,7 @@ struct LocalSetup {
         let runtime = try RuntimeSettings.resolve(specification.options.runtime, in: hostFiles)
         try runtime.checkProviders(kubernetes)
         try plan.check(runtime)
-        let network = try plan.network(over: hostFiles, runtime: runtime.kind, now: .now()) {
+        let network = try plan.network(over: hostFiles, runtime: runtime.kind) {
             try machine.selectRanges(hostFiles, kubernetes.network, $0)
         }
         if !hostFiles.hasLayout { try directory.requireNoStrayData() }

@@ -113,7 +113,7 @@ extension HostConfiguration {
             try refuse(
                 "a backup repository does not go with --store-only",
                 if: options.backups.namesRepository)
-            try exclude("store-only", from: "manifests", "ingress-for-pods", "no-ingress-for-pods")
+            try exclude("store-only", from: "manifests")
             try refuse(
                 "--store-endpoints and --store-only leave nothing to run",
                 if: has("store-endpoints"))

@@ -68,10 +68,6 @@ extension HostSetting {
         HostSetting(
             "ingress-proxy-protocol", \.kubernetes.network.readsProxyHeader, .toggle,
             "Require a PROXY protocol header on connections from --ingress-trusted-proxies."),
-        HostSetting(
-            "ingress-for-pods", \.kubernetes.network.opensIngressToPods, .invertible,
-            "Whether pods reach the ingress at their node's address, as they do in a new cluster."
-        ).of(.local).kept(in: "network.json") { [String(try $0.network.opensIngressToPods)] },
     ]
 
     private static let classes: HostSetting = HostSetting(

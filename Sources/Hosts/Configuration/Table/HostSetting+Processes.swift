@@ -56,9 +56,6 @@ extension HostSetting {
                 + " twin on another node could do no harm."
         ) { $0.kubernetes.kubeletArguments.append("offline-start=" + $1) }.of(.sharedForNodes)
             .needs(.node),
-        // A supervisor of release 0.5 gives its children the file in this way, so that a later
-        // mistake in it does not stop their restart.
-        HostSetting("checked-scheduler-config", .file, nil) { $0.kubernetes.schedulerFile = $1 },
         HostSetting(
             "scheduler-config", \.kubernetes.schedulerFile, .file,
             "A KubeSchedulerConfiguration with profiles and extenders."

@@ -6,7 +6,7 @@ package import PluginParameters
 
 /// The cluster's address ranges, remembered in `DATA-DIR/network.json`.
 package struct NetworkSettings: Sendable, Hashable {
-    /// An IPv4 cluster keeps format 1, which release 0.2 reads.
+    /// Of a dual-stack cluster. An IPv4 cluster has format 1.
     private static let formatVersion: Int64 = 2
     package static let ipv6MTUMin: Int64 = 1_280
 
@@ -21,20 +21,10 @@ package struct NetworkSettings: Sendable, Hashable {
     /// A range that the user did not name is replaced when something else on the host uses it.
     package var isClusterRangeFixed: Bool = false
     package var proxyMode: ProxyMode = .nftables
-    /// A host that release 0.2 ran in iptables mode keeps its node ports on the node's address.
-    var hasPrimaryNodePorts: Bool = false
-    /// Under `martlet up`: a LoadBalancer Service from before this time gets no address of the pool
-    /// unasked, because the release that it was made for kept it pending.
-    package var localPoolSince: WallTime?
-    /// Whether pods reach a local cluster's ingress. If it is nil, only a new cluster's first write
-    /// turns that on, because an upgrade opens no port.
-    package var ingressForPods: Bool?
     /// Nil in an IPv4 cluster.
     package var ipv6: IPv6Ranges?
 
     package init() {}
-
-    package var opensIngressToPods: Bool { ingressForPods ?? false }
 
     /// One for each family, IPv4 first.
     package var serviceRanges: [IPNetwork] { [serviceRange, ipv6?.service].compactMap { $0 } }
@@ -45,7 +35,7 @@ package struct NetworkSettings: Sendable, Hashable {
 
     /// The ranges in which the host's addresses have node ports without `--nodeport-addresses`.
     package var defaultNodePortRanges: [IPNetwork] {
-        guard proxyMode == .iptables, !hasPrimaryNodePorts else { return [] }
+        guard proxyMode == .iptables else { return [] }
         return ["0.0.0.0/0", "::/0"].compactMap { IPNetwork($0) }
     }
 
@@ -97,10 +87,10 @@ package struct NetworkSettings: Sendable, Hashable {
     }
 
     static func file(in directory: DataDirectory) -> StateFile<NetworkSettings> {
-        StateFile(path(in: directory), formatMax: formatVersion) { try parse($0, in: directory) }
+        StateFile(path(in: directory), formatMax: formatVersion) { try parse($0) }
     }
 
-    private static func parse(_ json: JSON, in directory: DataDirectory) throws -> NetworkSettings {
+    private static func parse(_ json: JSON) throws -> NetworkSettings {
         func field<Value>(_ key: String, _ parse: (String) -> Value?) throws(CommandError) -> Value
         {
             guard let value = json[key]?.stringValue.flatMap(parse) else {
@@ -114,16 +104,6 @@ package struct NetworkSettings: Sendable, Hashable {
         settings.isClusterRangeFixed =
             try json.optionalField("clusterCIDRFixed", \.boolValue) ?? false
         settings.proxyMode = try field("proxyMode", ProxyMode.init)
-        if settings.proxyMode == .iptables {
-            // Neither 0.2 nor 0.3 wrote the key, but only 0.3 made this folder.
-            let folder: String = "\(directory.path)/\(DataDirectory.networkName)/last-known"
-            settings.hasPrimaryNodePorts =
-                try json.optionalField("primaryNodePorts", \.boolValue) ?? !Files.exists(folder)
-        }
-        if json["localPoolSince"] != nil {
-            settings.localPoolSince = try field("localPoolSince") { WallTime(rfc3339: $0) }
-        }
-        settings.ingressForPods = try json.optionalField("ingressForPods", \.boolValue)
         if json["format"]?.intValue ?? 1 > 1 {
             settings.ipv6 = IPv6Ranges(
                 service: try field("serviceCIDRv6", IPv6Ranges.serviceRange),
@@ -140,12 +120,6 @@ package struct NetworkSettings: Sendable, Hashable {
             "clusterCIDRFixed": .bool(isClusterRangeFixed),
             "proxyMode": .string(proxyMode.rawValue),
         ]
-        if proxyMode == .iptables { json["primaryNodePorts"] = .bool(hasPrimaryNodePorts) }
-        json["localPoolSince"] = localPoolSince.map { .string($0.rfc3339) }
-        let isNew: Bool =
-            !Files.exists(Self.path(in: directory)) && !directory.isJoinedHost
-            && (try? directory.readLayout())?.isBootstrapped == false
-        if ingressForPods ?? isNew { json["ingressForPods"] = true }
         json["serviceCIDRv6"] = ipv6.map { .string($0.service.description) }
         json["clusterCIDRv6"] = ipv6.map { .string($0.cluster.description) }
         try Files.save(Self.path(in: directory), json.bytes() + [0x0a], mode: 0o600)

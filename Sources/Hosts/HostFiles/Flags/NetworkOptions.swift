@@ -16,7 +16,6 @@ package struct NetworkOptions: Codable, Sendable, Equatable {
     /// The load balancers in front of the ingress, and whether they use the PROXY protocol.
     package var trustedProxies: [IPNetwork] = []
     package var readsProxyHeader: Bool = false
-    package var opensIngressToPods: Bool?
     /// 0 turns it off.
     package var healthPort: Int = 10_256
 

@@ -1,4 +1,4 @@
-package import Basics
+import Basics
 package import Configuration
 package import HostFiles
 import PluginParameters
@@ -96,7 +96,7 @@ package struct LocalPlan: Sendable {
     ///
     /// - Parameter select: chooses free ranges with room for this many nodes.
     package func network(
-        over hostFiles: StoredHost, runtime: RuntimeSettings.Kind, now: WallTime,
+        over hostFiles: StoredHost, runtime: RuntimeSettings.Kind,
         select: (_ nodeCount: Int) throws -> NetworkSettings
     ) throws -> NetworkSettings? {
         guard !shape.isStoreOnly else { return nil }
@@ -106,12 +106,6 @@ package struct LocalPlan: Sendable {
         var network: NetworkSettings = try select(runtime == .simulated && !isFixed ? 0 : highest)
         if highest > network.podRanges.capacity {
             network.clusterRange = NetworkSettings.simulatedRange
-        }
-        if local.gainsKubernetes == true {
-            network.ingressForPods = asked.opensIngressToPods ?? true
-        }
-        if network.localPoolSince == nil {
-            network.localPoolSince = hostFiles.hasLayout ? now : WallTime(seconds: 0)
         }
         return network
     }

@@ -12,7 +12,6 @@ extension NetworkSettings {
     /// Takes the settings that may change at any start.
     package mutating func adoptModes(_ asked: NetworkOptions) {
         proxyMode = asked.proxyMode ?? proxyMode
-        ingressForPods = asked.opensIngressToPods ?? ingressForPods
     }
 
     /// Takes the IPv6 ranges of the flags. They can be added if `mayAdd`, and never change.

@@ -1,4 +1,4 @@
-package import Basics
+import Basics
 import Documents
 import Kinds
 package import Objects
@@ -8,14 +8,14 @@ package enum PoolSource: Sendable, Hashable {
     /// The ConfigMap, if there is one. Hosts announce these addresses.
     case stored
     /// On a single machine, whose own routes reach these addresses. A Service gets one only if it
-    /// asks for it, or if it can have no node's address and was not created before `since`.
-    case local(services: AddressPool, gateways: AddressPool, since: WallTime = WallTime(seconds: 0))
+    /// asks for it, or if it can have no node's address.
+    case local(services: AddressPool, gateways: AddressPool)
 
     /// Nil if there is none. `configMap` is the stored pool.
     package func pool(for service: Object, configMap: Object?)
         -> Result<AddressPool, AddressPool.Invalid>?
     {
-        if case .local(let services, let gateways, _) = self {
+        if case .local(let services, let gateways) = self {
             return .success(ServiceAddress.isForGateway(service) ? gateways : services)
         }
         guard let configMap else { return nil }

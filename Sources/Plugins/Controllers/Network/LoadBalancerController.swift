@@ -168,8 +168,7 @@ public struct LoadBalancerController: Reconciler {
 
     /// The Service as it waits for an address of the local pool; nil if it can get none.
     private func handedOver(_ service: Object, because problem: String, now: WallTime) -> JSON? {
-        guard case .local(let local, _, let since) = pool,
-            service.creationTimestamp?.seconds ?? 0 >= since.seconds,
+        guard case .local(let local, _) = pool,
             let family = service.clusterIPs.map(\.family).first(where: local.has)
         else { return nil }
         let record = ServiceAddress(family, lacking: .pending, problem)

@@ -23,10 +23,7 @@ struct LocalIngress: Sendable {
 
     /// Nil on a joined host, whose ingress listens on all addresses, and where pods get no way in.
     init?(_ process: NetworkProcess, _ settings: NetworkSettings) {
-        // The pods of an isolated cluster have always reached the host's loopback.
-        guard process.joined == nil, NetworkSettings.hasHostAddress,
-            settings.opensIngressToPods || OwnNamespaces.current != nil
-        else { return nil }
+        guard process.joined == nil, NetworkSettings.hasHostAddress else { return nil }
         (self.process, self.settings) = (process, settings)
     }
 

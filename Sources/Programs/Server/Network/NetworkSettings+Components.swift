@@ -59,8 +59,7 @@ extension NetworkSettings {
         let routed = IPNetwork(clusterRange.host(128), prefixLength: 25)
         return .local(
             services: AddressPool([routed].compactMap { $0 }),
-            gateways: AddressPool([loopback].compactMap { $0 }),
-            since: localPoolSince ?? WallTime(seconds: 0))
+            gateways: AddressPool([loopback].compactMap { $0 }))
     }
 
     /// What a node's runtime needs beside its IPv4 pod range.
