@@ -26,10 +26,10 @@ let loadTests: [String] = words(
         + " BackupPlanner"
 ).map { $0 + "Tests" }
 
-/// Bugs to put back, for `tools/mutants` alone (docs/internals/mutants.md).
+/// Bugs to put back, for `tools/campaigns/mutants` alone (docs/internals/mutants.md).
 let hasMutants: Bool = Context.environment["MARTLET_MUTANTS"] == "1"
 
-/// The modules that `tools/fuzz` instruments for libFuzzer and AddressSanitizer.
+/// The modules that `tools/campaigns/fuzz` instruments for libFuzzer and AddressSanitizer.
 let fuzzed: [String] =
     Context.environment["MARTLET_FUZZED"]?.split(separator: ",").map(String.init) ?? []
 

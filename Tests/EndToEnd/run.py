@@ -1,9 +1,11 @@
 """Runs the end-to-end tests and ends with one line: `N passed, N failed, N skipped`.
 
-Each module runs in its own network, mount and PID namespaces (tools/isolated). Modules overlap
-as tools/testing/jobs.tsv allows, unless they set `RUN_ALONE = True`. Numbered tests build on one
-another, so selecting one also selects the earlier ones of its class. A module's `EXTRA_SECONDS` are
-added to its timeout. It also fails if its programs report a trap or a blocking call (reports.py).
+A module lies in the folder of its area, and is named and imported without it, as the files of
+Tests/Harness are. Each module runs in its own network, mount and PID namespaces (tools/isolated).
+Modules overlap as tools/testing/jobs.tsv allows, unless they set `RUN_ALONE = True`. Numbered tests
+build on one another, so selecting one also selects the earlier ones of its class. A module's
+`EXTRA_SECONDS` are added to its timeout. It also fails if its programs report a trap or a blocking
+call (reports.py).
 """
 
 import argparse
@@ -18,13 +20,13 @@ import tempfile
 import unittest
 from dataclasses import replace
 
-import reports
-
-HERE = pathlib.Path(__file__).resolve().parent
-sys.path.append(str(HERE.parents[1] / "tools"))
+sys.path.append(str(pathlib.Path(__file__).resolve().parents[2] / "tools"))
 from testing import modules, running, summary, table
 from testing.jobs import Counts
 from testing.schedule import Schedule, packed
+
+sys.path[:0] = modules.import_path()
+import reports
 
 
 class Loader(unittest.TestLoader):
@@ -55,7 +57,7 @@ def load(module, part):
 def select(part, names, only_lists):
     """The modules with matching tests."""
     chosen = []
-    for path in sorted(HERE.glob("test_*.py")):
+    for path in modules.paths().values():
         if names and path.stem not in names:
             continue
         try:
@@ -135,7 +137,7 @@ def main():
         return 0
 
     for name in arguments.modules or []:
-        if not (HERE / f"{name}.py").exists():
+        if name not in modules.paths():
             parser.error(f"there is no module {name}")
     if arguments.jobs < 1 or arguments.repeat is not None and arguments.repeat < 1:
         parser.error("--jobs and --repeat are at least 1")

@@ -15,6 +15,9 @@ import time
 import polled_reads
 
 ROOT = pathlib.Path(__file__).resolve().parents[2]
+# Programs that tests run with other interpreters, and what each release stored.
+CLIENTS = ROOT / "Tests" / "Harness" / "clients"
+RELEASES = ROOT / "Tests" / "Releases"
 BINARIES = pathlib.Path(os.environ.get("MARTLET_TEST_BINARIES", ROOT / ".build" / "release"))
 MARTLET = str(BINARIES / "martlet")
 DUMP = str(BINARIES / "martlet-dump")

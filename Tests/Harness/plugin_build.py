@@ -1,7 +1,7 @@
 """Stands in for the plugin tutorial's `swift build`, which would compile Martlet a second time.
 
 It compiles the sources in the current folder against the modules of the build under test. If
-tools/build-examples has run the real command on the page's package, it takes that program instead.
+build-examples has run the real command on the page's package, it takes that program instead.
 """
 
 import itertools

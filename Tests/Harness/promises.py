@@ -1,6 +1,6 @@
 """What a build promises to programs that are written against it, as lines of text.
 
-Run under tools/isolated, this file prints them. Each release keeps its lines in releases/.
+Run under tools/isolated, this file prints them. Each release keeps its lines in Tests/Releases.
 """
 
 import contextlib

@@ -1,5 +1,5 @@
 #!/bin/bash
-# What tools/try-packages runs as root at each boot of its Debian 13 guest: the checks in /job/queue.
+# What tools/testing/try-packages runs as root at each boot of its Debian 13 guest: the checks in /job/queue.
 #
 # A check is a file in checks/ with a function `check`, which runs in /job, may use the functions
 # below, and leaves no cluster or package behind. If it also has `prepare PACKAGES JOB`, that runs on

@@ -10,7 +10,7 @@ import Testing
 
     init() throws {
         let tests = #filePath.split(separator: "/", omittingEmptySubsequences: false).dropLast(2)
-        let archive = (tests + ["EndToEnd/releases/embedded-0.7.tar.xz"]).joined(separator: "/")
+        let archive = (tests + ["Releases/embedded-0.7.tar.xz"]).joined(separator: "/")
         try Files.makeDirectories(root)
         try HostProgram.output("tar", ["--no-same-owner", "-xf", archive, "-C", root])
     }

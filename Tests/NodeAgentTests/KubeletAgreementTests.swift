@@ -10,7 +10,7 @@ import Resources
 import Testing
 import Views
 
-/// What `tools/node-compare` has seen a kubelet do.
+/// What `tools/comparisons/node-compare` has seen a kubelet do.
 @Suite struct KubeletAgreementTests {
     private func config(_ pod: Object, image: RuntimeImage? = nil) -> CRIContainerConfig {
         var sandbox = SandboxConfiguration(

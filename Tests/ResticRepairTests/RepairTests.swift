@@ -2,7 +2,7 @@ import Basics
 import ResticRepair
 import Testing
 
-/// `Tests/EndToEnd/test_repair.py` checks the format against restic itself.
+/// `Tests/EndToEnd/Backups/test_repair.py` checks the format against restic itself.
 struct RepairTests {
     private func sample(seed: UInt64 = 1, damages: Int = 0) throws -> MemoryRepository {
         var random = SeededRandom(seed: seed)

@@ -10,7 +10,7 @@ import threading
 import time
 
 ROOT = pathlib.Path(__file__).resolve().parents[2]
-sys.path.insert(0, str(ROOT / "Tests" / "EndToEnd"))
+sys.path.insert(0, str(ROOT / "Tests" / "Harness"))
 import bench_histogram  # noqa: E402
 from bench_store import KV, everything, fill, private_mb, say, verdict  # noqa: E402
 from prometheus import Metrics  # noqa: E402

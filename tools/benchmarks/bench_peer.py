@@ -15,7 +15,7 @@ import threading
 import time
 
 ROOT = pathlib.Path(__file__).resolve().parents[2]
-sys.path.insert(0, str(ROOT / "Tests" / "EndToEnd"))
+sys.path.insert(0, str(ROOT / "Tests" / "Harness"))
 from bench_store import cpu_seconds  # noqa: E402
 from certificates import Maker  # noqa: E402
 from cluster import BINARIES, free_ports  # noqa: E402

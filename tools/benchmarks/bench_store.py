@@ -11,7 +11,7 @@ import threading
 import time
 
 ROOT = pathlib.Path(__file__).resolve().parents[2]
-sys.path.insert(0, str(ROOT / "Tests" / "EndToEnd"))
+sys.path.insert(0, str(ROOT / "Tests" / "Harness"))
 from cluster import Cluster  # noqa: E402
 from wire import Connection, field, put, transaction  # noqa: E402
 

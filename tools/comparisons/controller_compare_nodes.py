@@ -1,4 +1,4 @@
-"""Scripted nodes for tools/controller-compare: they renew leases, and start and stop pods."""
+"""Scripted nodes for controller-compare: they renew leases, and start and stop pods."""
 
 import ipaddress
 import itertools

@@ -1,4 +1,4 @@
-"""The two control planes of tools/controller-compare, each with a live copy of its objects."""
+"""The two control planes of controller-compare, each with a live copy of its objects."""
 
 import http.client
 import json

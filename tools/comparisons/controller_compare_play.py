@@ -1,4 +1,4 @@
-"""Plays the scenarios of tools/controller-compare side by side.
+"""Plays the scenarios of tools/comparisons/controller-compare side by side.
 
 A run takes its next step when both control planes are quiet, have no timer running for it, and
 agree. No verdict depends on speed: a run differs only if that is still so after a long silence.

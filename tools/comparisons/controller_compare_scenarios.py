@@ -1,4 +1,4 @@
-"""The seeded scenarios of tools/controller-compare.
+"""The seeded scenarios of tools/comparisons/controller-compare.
 
 A scenario must have one outcome, although controllers and schedulers break ties at random. So
 pods prefer the nodes of their pool in a fixed order, and steps that tell a workload's pods apart

@@ -1,4 +1,4 @@
-"""What a scenario of tools/controller-compare can do on one control plane."""
+"""What a scenario of tools/comparisons/controller-compare can do on one control plane."""
 
 import itertools
 from typing import Any

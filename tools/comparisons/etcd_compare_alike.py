@@ -1,5 +1,5 @@
 """What two clusters cannot have in common, taken out of what etcdctl says; for
-tools/etcd-compare."""
+tools/comparisons/etcd-compare."""
 
 import re
 

@@ -1,4 +1,4 @@
-"""Which commands and flags of an etcdctl were used; for tools/etcd-compare."""
+"""Which commands and flags of an etcdctl were used; for tools/comparisons/etcd-compare."""
 
 import re
 import subprocess

@@ -1,5 +1,5 @@
 """What users of etcdctl do with keys, leases, history, locks and snapshots; for
-tools/etcd-compare."""
+tools/comparisons/etcd-compare."""
 
 from etcd_compare_play import Scene, Step, first_lines, in_formats
 

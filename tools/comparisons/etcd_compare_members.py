@@ -1,4 +1,4 @@
-"""What users of etcdctl do with the cluster, its members and users; for tools/etcd-compare."""
+"""What users of etcdctl do with the cluster, its members and users; for tools/comparisons/etcd-compare."""
 
 from etcd_compare_play import Scene, Step, in_formats
 

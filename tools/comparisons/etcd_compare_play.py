@@ -1,4 +1,4 @@
-"""Commands of etcdctl and how they are given to a cluster; for tools/etcd-compare."""
+"""Commands of etcdctl and how they are given to a cluster; for tools/comparisons/etcd-compare."""
 
 import contextlib
 import os

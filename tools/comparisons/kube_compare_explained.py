@@ -1,7 +1,7 @@
 """The known differences from kube-apiserver, each with its reason.
 
 An entry names the request that shows the difference, and what each side answers. It must not match
-the opposite difference, or the same one on another field. Tests/EndToEnd/test_kube_compare.py
+the opposite difference, or the same one on another field. Tests/EndToEnd/Tools/test_kube_compare.py
 checks that with the examples in known_differences.tsv.
 """
 

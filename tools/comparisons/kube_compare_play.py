@@ -1,4 +1,4 @@
-"""The requests that tools/kube-compare sends for one manifest."""
+"""The requests that tools/comparisons/kube-compare sends for one manifest."""
 
 import random
 import time

@@ -1,4 +1,4 @@
-"""Starts the two API servers that tools/kube-compare compares."""
+"""Starts the two API servers that tools/comparisons/kube-compare compares."""
 
 import base64
 import http.client

@@ -1,4 +1,4 @@
-"""The differences from the kubelet that tools/node-compare accepts."""
+"""The differences from the kubelet that tools/comparisons/node-compare accepts."""
 
 import re
 from collections import Counter

@@ -1,4 +1,4 @@
-"""The images of tools/node-compare. Their program writes what it sees to /out, and then does what
+"""The images of node-compare. Their program writes what it sees to /out, and then does what
 the tool writes to its pipe. It does not poll, because hundreds of containers run at once."""
 
 from images import Image

@@ -1,4 +1,4 @@
-"""What a pod of tools/node-compare needs from outside: an image in a registry, and a claim."""
+"""What a pod of node-compare needs from outside: an image in a registry, and a claim."""
 
 import base64
 import json

@@ -1,4 +1,4 @@
-"""Plays many seeds of tools/node-compare at once. A seed takes its next step as soon as its pods
+"""Plays many seeds of node-compare at once. A seed takes its next step as soon as its pods
 have settled and agree. The agents restart when every seed in play is waiting for that."""
 
 import json

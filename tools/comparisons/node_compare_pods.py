@@ -1,4 +1,4 @@
-"""The pod of each seed of tools/node-compare, and what is done to it."""
+"""The pod of each seed of tools/comparisons/node-compare, and what is done to it."""
 
 import json
 import random

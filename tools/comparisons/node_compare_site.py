@@ -1,4 +1,4 @@
-"""The cluster of tools/node-compare: a server, a host with Martlet's agent, and one with upstream's
+"""The cluster of node-compare: a server, a host with Martlet's agent, and one with upstream's
 kubelet."""
 
 import base64

@@ -1,4 +1,4 @@
-"""What tools/node-compare does to the two pods of a seed, and how it knows that they have followed.
+"""What node-compare does to the two pods of a seed, and how it knows that they have followed.
 Each step is done to both, and ends with a condition, not after a time."""
 
 import os

@@ -1,4 +1,4 @@
-"""What tools/node-compare compares of a pod: its status, its events, and what it saw."""
+"""What node-compare compares of a pod: its status, its events, and what it saw."""
 
 import json
 import re

@@ -1,5 +1,5 @@
 """Requests to etcd's API at random, field by field, and what of the answers must be the same: for
-tools/request-compare and tools/gateway-compare."""
+tools/comparisons/request-compare and tools/comparisons/gateway-compare."""
 
 import collections
 import random
@@ -7,7 +7,7 @@ import sys
 
 from etcd_compare_play import ROOT
 
-sys.path.insert(0, str(ROOT / "Tests" / "EndToEnd"))
+sys.path.insert(0, str(ROOT / "Tests" / "Harness"))
 from wire import fields, varint  # noqa: E402
 
 # MARK: Messages on the wire

@@ -64,7 +64,7 @@ def diagram(graph: Graph) -> str:
     body = "\n".join([STYLE, *lines])
     # Graphviz copies the id into the picture, which thus tells what it was drawn from.
     digest = hashlib.sha256(body.encode()).hexdigest()[:16]
-    return ("// Made by tools/make-module-diagram from Package.swift; do not edit.\n"
+    return ("// Made by tools/generators/make-module-diagram from Package.swift; do not edit.\n"
             f'digraph modules {{\n    id="{digest}"\n{body}\n}}\n')
 
 
@@ -76,4 +76,4 @@ def stale_diagram(graph: Graph) -> Iterator[str]:
     wanted = diagram(graph)
     identity = next(line.strip() for line in wanted.splitlines() if line.startswith("    id="))
     if not SOURCE.exists() or SOURCE.read_text() != wanted or identity not in PICTURE.read_text():
-        yield f"{PICTURE} does not show Package.swift; run tools/make-module-diagram"
+        yield f"{PICTURE} does not show Package.swift; run tools/generators/make-module-diagram"

@@ -45,19 +45,19 @@ AREAS: dict[str, Area] = {
         "Kubernetes/PluginKit/HostState/ Kubernetes/Access/NodeGate/ Kubernetes/Access/GateCalls/"),
     "network": Area(
         "test_services",
-        "Plugins/Network/KernelState/ "
-        "Plugins/Network/ServiceProxy/ Plugins/Network/ClusterDNS/ Plugins/Network/Addresses/ Programs/Server/Network/ "
+        "Plugins/Network/KernelState/ Plugins/Network/ServiceProxy/ Plugins/Network/ClusterDNS/ "
+        "Plugins/Network/Addresses/ Programs/Server/Network/ "
         "Kubernetes/PluginKit/AddressRecords/ Kubernetes/PluginKit/NetworkBudget/ Support/CLDNS/ "
         "Kubernetes/PluginKit/NetworkFaults/ Kubernetes/PluginKit/KernelRoutes/"),
-    "ingress": Area("test_ingress", "Plugins/Ingress/ Kubernetes/Model/GatewayKinds/"),
+    "ingress": Area("test_ingress", "Plugins/Network/Ingress Kubernetes/Model/GatewayKinds/"),
     "history": Area(
         "test_rewind",
         "Plugins/Undo/History/ Kubernetes/Pipeline/Journal/ Plugins/Undo/Rewinding/ "
         "Programs/CLI/Kubernetes/"),
     "diagnosis": Area(
         "test_why",
-        "Plugins/Why/Diagnosis/ Plugins/Undo/History/Why/ Sandbox/ Libraries/MartletTesting/ "
-        "Hosts/Health/"),
+        "Plugins/Why/Diagnosis/ Plugins/Undo/History/Why/ Plugins/Plan/ "
+        "Libraries/MartletTesting/ Hosts/Health/"),
     "backups": Area(
         "test_backup",
         "Plugins/Backups/ Storage/Backup/ Plugins/NodeAgent/Volumes/ Support/CSodium/ "

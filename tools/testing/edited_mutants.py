@@ -1,4 +1,4 @@
-"""The bugs of tools/mutants that no simulator sees, each with the test that must.
+"""The bugs of tools/campaigns/mutants that no simulator sees, each with the test that must.
 
 They are edited into an overlay of the project, so that the usual build is reused and left as it is.
 One build holds them all, and a variable of the environment turns one on."""
@@ -110,7 +110,7 @@ def try_in_overlay(edits: list[Edit]) -> None:
     """Prints a line for each: its number, its name and the verdict."""
     kind = subprocess.check_output(["findmnt", "-no", "SOURCE", "--mountpoint", "."], text=True)
     if kind.split()[-1] != "mutants":
-        raise SystemExit("the project itself would be edited; run tools/mutants")
+        raise SystemExit("the project itself would be edited; run tools/campaigns/mutants")
     with os.fdopen(os.dup(1), "w") as verdicts:
         os.dup2(2, 1)
         for edit in edits:

@@ -57,20 +57,23 @@ REPLAYS: list[tuple[str, str, Needs]] = [
      "programs"),
     ("raft-fuzz on a slow disk", f"{{bin}}/raft-fuzz {SLOW_DISK}", "programs"),
     ("cluster-fuzz", one_by_one("cluster-fuzz", CLUSTER_FUZZ), "programs"),
-    ("controller-compare", f"tools/controller-compare --seed {CONTROLLER_COMPARE}", "clients"),
-    ("node-compare", f"tools/node-compare --seed {NODE_COMPARE}", "root"),
-    ("network-campaign", f"tools/network-campaign --seed {NETWORK_CAMPAIGN}", "root"),
-    ("gateway-compare", "tools/gateway-compare --seed 1213301222 --requests 2000", "clients"),
+    ("controller-compare", f"tools/comparisons/controller-compare --seed {CONTROLLER_COMPARE}",
+     "clients"),
+    ("node-compare", f"tools/comparisons/node-compare --seed {NODE_COMPARE}", "root"),
+    ("network-campaign", f"tools/campaigns/network-campaign --seed {NETWORK_CAMPAIGN}", "root"),
+    ("gateway-compare", "tools/comparisons/gateway-compare --seed 1213301222 --requests 2000",
+     "clients"),
     *((f"request-compare {seed}",
-       f"{{python}} tools/request-compare --seed {seed} --requests 2000", "clients")
+       f"{{python}} tools/comparisons/request-compare --seed {seed} --requests 2000", "clients")
       for seed in REQUEST_COMPARE.split()),
-    *((f"kube-compare {seed}", f"tools/kube-compare --seed {seed} --only {kinds}", "clients")
+    *((f"kube-compare {seed}", f"tools/comparisons/kube-compare --seed {seed} --only {kinds}",
+       "clients")
       for seed, kinds in KUBE_COMPARE.items()),
-    *((f"drill {seed}", f"tools/drill --jobs 4 --seed {seed}", "root")
+    *((f"drill {seed}", f"tools/campaigns/drill --jobs 4 --seed {seed}", "root")
       for seed in DRILL.split()),
-    *((f"undo {seed}", f"tools/lived-in --campaign undo --seed {seed}", "root")
+    *((f"undo {seed}", f"tools/campaigns/lived-in --campaign undo --seed {seed}", "root")
       for seed in LIVED_IN_UNDO.split()),
-    *((f"restore {seed}", f"tools/drill --lived-in --seed {seed}", "root")
+    *((f"restore {seed}", f"tools/campaigns/drill --lived-in --seed {seed}", "root")
       for seed in LIVED_IN_RESTORE.split()),
 ]
 

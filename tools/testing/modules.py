@@ -10,6 +10,7 @@ from testing.jobs import Job
 
 ROOT = Path(__file__).resolve().parents[2]
 FOLDER = ROOT / "Tests/EndToEnd"
+HARNESS = ROOT / "Tests/Harness"
 STAGE = "end-to-end tests"
 LIMIT_SECONDS = 600
 
@@ -20,13 +21,30 @@ RELEASES = ["test_releases", "test_promises", "test_dump_sources"]
 ALWAYS = {*README, *RELEASES, *(area.story for area in AREAS.values())}
 
 
+@functools.cache
+def paths() -> dict[str, Path]:
+    """Each module's file, in the order of the names. A name is unique among all areas."""
+    found: dict[str, Path] = {}
+    for path in sorted(FOLDER.rglob("test_*.py"), key=lambda path: (path.stem, path)):
+        if path.parent.parent != FOLDER:
+            raise SystemExit(f"{path} must be in the folder of an area, such as {FOLDER}/Store")
+        if found.setdefault(path.stem, path) != path:
+            raise SystemExit(f"{path} has the name of {found[path.stem]}")
+    return found
+
+
 def names() -> list[str]:
-    return sorted(path.stem for path in FOLDER.glob("test_*.py"))
+    return list(paths())
+
+
+def import_path() -> list[str]:
+    """The folders of the harness and of the modules, which import each other by name."""
+    return [str(HARNESS), *sorted({str(path.parent) for path in paths().values()})]
 
 
 def job(name: str, part: str = "") -> Job:
     """Runs the module's tests whose names contain `part`, in namespaces of its own."""
-    source = (FOLDER / f"{name}.py").read_text()
+    source = paths()[name].read_text()
     return Job(name, (str(ROOT / "tools/isolated"), sys.executable, str(FOLDER / "run.py"), part,
                       "--worker", name), STAGE, limit=LIMIT_SECONDS, writes_report=True,
                runs_alone=bool(re.search(r"(?m)^RUN_ALONE\b.*= True", source)))
@@ -34,20 +52,21 @@ def job(name: str, part: str = "") -> Job:
 
 @functools.cache
 def helpers(path: Path) -> set[Path]:
-    """The files beside the modules that this one imports, or names in a string."""
+    """The modules and files of the harness that this one imports, or names in a string."""
     if path.suffix != ".py":
         return set()
     source = path.read_text()
     named = {f"{one}.py" for one in re.findall(r"(?m)^ *(?:from|import) (\w+)", source)}
     named |= {one + suffix for one in re.findall(r'["/](\w+[_.][\w.]+)"', source)
               for suffix in ("", ".py") if not one.startswith("test_") and len(one) < 100}
-    return {folder / one for folder in (FOLDER, FOLDER / "clients") for one in named
-            if (folder / one).is_file()}
+    shared = {folder / one for folder in (HARNESS, HARNESS / "clients") for one in named}
+    return ({file for file in shared if file.is_file()}
+            | {file for file in paths().values() if file.name in named})
 
 
 def files(name: str) -> tuple[str, ...]:
     """The module's own file, its helpers, and theirs."""
-    found = {FOLDER / f"{name}.py"}
+    found = {paths()[name]}
     while more := {helper for path in found for helper in helpers(path)} - found:
         found |= more
     return tuple(sorted(str(path.relative_to(ROOT)) for path in found))

@@ -9,7 +9,7 @@ from testing.table import Table, with_costs
 ALWAYS_MINUTES = 20
 # The table was measured on this many.
 CORES = 2
-TESTS_INPUTS = ("Tests/EndToEnd/", "tools/comparisons/")
+TESTS_INPUTS = ("Tests/EndToEnd/", "Tests/Harness/", "Tests/Releases/", "tools/comparisons/")
 
 
 def problems(jobs: list[Job], table: Table, files: list[str]) -> Iterator[str]:

@@ -3,7 +3,8 @@
     import Glibc
 #endif
 
-/// Lets `tools/mutants` put a bug into the servers of the black box. Other builds have none.
+/// Lets `tools/campaigns/mutants` put a bug into the servers of the black box. Other builds
+/// have none.
 enum ChosenMutant {
     /// Before any other thread runs.
     static func activate() {

@@ -1,7 +1,7 @@
 /// Bugs that stores of this kind have had, put back one at a time to see that the simulator finds
-/// them: docs/internals/mutants.md. Only a build with the flag `MUTANTS` (`tools/mutants`) has
-/// them; in every other one `isOn` is the constant false, and nothing is left of the places that
-/// ask.
+/// them: docs/internals/mutants.md. Only a build with the flag `MUTANTS`
+/// (`tools/campaigns/mutants`) has them; in every other one `isOn` is the constant false, and
+/// nothing is left of the places that ask.
 public enum Mutant: UInt8, Sendable, CaseIterable {
     // Raft
     case votesUnsynced = 1

@@ -90,7 +90,7 @@ class APIClients(unittest.TestCase):
         config.write_text(self.martlet("kubeconfig"))
         # Without performance data, which the processes of other namespaces would share in /tmp.
         done = run(["java", "-XX:TieredStopAtLevel=1", "-XX:-UsePerfData", "-Xlog:disable", "-cp",
-                    f"{FABRIC8}/*", str(ROOT / "Tests/EndToEnd/clients/Informer.java")],
+                    f"{FABRIC8}/*", str(ROOT / "Tests/Harness/clients/Informer.java")],
                    env={"PATH": os.environ["PATH"], "KUBECONFIG": str(config)}, timeout=240)
         self.assertEqual(done.out.splitlines(),
                          ["added {step=1}", "updated {step=2}", "deleted {step=2}"])

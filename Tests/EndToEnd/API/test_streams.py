@@ -13,7 +13,7 @@ import termios
 import unittest
 
 from api_client import tls_context
-from cluster import KUBECTL, Cluster, free_ports, is_gone, run, wait_for
+from cluster import CLIENTS, KUBECTL, Cluster, free_ports, is_gone, run, wait_for
 from images import BUSYBOX, require_containerd
 from pods import IDLE, PodTools, container, pod, resource
 
@@ -196,7 +196,7 @@ class StreamTests(PodTools):
         self.assertNotIn("committed", self.shell("ls /tmp"))
 
     def test_the_python_client(self):
-        script = pathlib.Path(__file__).parent / "clients/kubernetes_streams.py"
+        script = CLIENTS / "kubernetes_streams.py"
         done = run([os.environ["MARTLET_TEST_PYTHON"], str(script),
                     self.cluster.directory + "/kubeconfig"], timeout=120)
         self.assertEqual(json.loads(done.out), {

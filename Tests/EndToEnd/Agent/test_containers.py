@@ -33,7 +33,7 @@ class Containerd(SharedPodTests, unittest.TestCase):
         cls.cluster.directory += " of a long name" * 8
         cls.node = pathlib.Path(cls.cluster.directory) / "node-1"
         cls.addClassCleanup(cls.cluster.close)
-        # Under tools/in-vm, two containerds take more than a minute to start.
+        # Under tools/testing/in-vm, two containerds take more than a minute to start.
         cls.cluster.up(seconds=300)
 
     def image(self, *arguments, check=True):
@@ -141,7 +141,7 @@ class Containerd(SharedPodTests, unittest.TestCase):
         self.assertEqual([self.output("best-effort"), self.output("guaranteed")],
                          ["1000\n", lowest])
         if lowest != "-997\n":
-            self.skipTest("lowering the score needs CAP_SYS_RESOURCE; see tools/in-vm")
+            self.skipTest("lowering the score needs CAP_SYS_RESOURCE; see tools/testing/in-vm")
 
     def test_security_context_terminal_and_sidecar(self):
         script = ("tty; cat /proc/self/status /proc/sys/net/ipv4/ip_unprivileged_port_start;"

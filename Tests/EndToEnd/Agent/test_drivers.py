@@ -10,12 +10,12 @@ import unittest
 
 import wire
 from api_client import Client
-from cluster import Cluster, is_gone, run, wait_for
+from cluster import ROOT, Cluster, is_gone, run, wait_for
 from hosts import Lan
 from images import require_containerd
 from pods import IDLE, PodTools, container, mount, pod, resource
 
-HERE = pathlib.Path(__file__).resolve().parent
+DRIVER = ROOT / "Tests/Harness/node_driver.py"
 PYTHON = os.environ.get("MARTLET_TEST_PYTHON", "python3")
 CORE = "/api/v1/namespaces/default/"
 NODE = "/api/v1/nodes/node-1"
@@ -107,7 +107,7 @@ class Drivers(PodTools, unittest.TestCase):
 
     def start_driver(self, kind, name):
         driver = subprocess.Popen(
-            [PYTHON, HERE / "node_driver.py", kind, name, self.root, self.state])
+            [PYTHON, DRIVER, kind, name, self.root, self.state])
         self.addCleanup(driver.wait)
         self.addCleanup(driver.kill)
         return driver
@@ -191,7 +191,7 @@ class Drivers(PodTools, unittest.TestCase):
             "import grpc, os, sys; print(os.path.realpath(sys.executable), sys.base_prefix, "
             "os.path.dirname(grpc.__path__[0]))")]).out.split()
         shown = sorted(filter(os.path.exists, {"/usr", "/lib", "/lib64", prefix, packages}))
-        shown += [str(HERE), str(self.state), "/var/lib/kubelet"]
+        shown += [str(DRIVER.parent), str(self.state), "/var/lib/kubelet"]
         mounts = [mount(f"v{index}", path, readOnly=True) for index, path in enumerate(shown)]
         mounts[-2]["readOnly"] = False
         mounts[-1].update(readOnly=False, mountPropagation="Bidirectional")
@@ -204,7 +204,7 @@ class Drivers(PodTools, unittest.TestCase):
         self.api.create("/api/v1/namespaces/kube-system/secrets",
                         named("key", stringData={"word": "plum"}))
         self.create(pod("driver", container(
-            command=[python, str(HERE / "node_driver.py"), "csi", DISK, shown[-1], str(self.state)],
+            command=[python, str(DRIVER), "csi", DISK, shown[-1], str(self.state)],
             env=[{"name": "PYTHONPATH", "value": packages}], volumeMounts=mounts,
             securityContext={"privileged": True}), restartPolicy="Always", volumes=[
                 {"name": f"v{index}", "hostPath": {"path": path}}
@@ -557,7 +557,7 @@ class JoinedHost(unittest.TestCase):
         agent.join("agent", server, "--runtime=process").ready()
 
         def start_driver():
-            driver = subprocess.Popen([*agent.enter, PYTHON, HERE / "node_driver.py", "csi", DISK,
+            driver = subprocess.Popen([*agent.enter, PYTHON, DRIVER, "csi", DISK,
                                        "/var/lib/kubelet", agent.home])
             self.addCleanup(driver.wait)
             self.addCleanup(driver.kill)

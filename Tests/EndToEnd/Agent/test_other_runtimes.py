@@ -10,7 +10,7 @@ import sys
 import tempfile
 import unittest
 
-from cluster import KUBECTL, MARTLET, Cluster, run, wait_for
+from cluster import CLIENTS, KUBECTL, MARTLET, Cluster, run, wait_for
 from hosts import Lan
 from images import BUSYBOX, require_containerd
 from kubelets import containerd
@@ -31,7 +31,7 @@ class FakeRuntime(PodTools):
         (cls.folder / "driver").write_text("0")
         (cls.folder / "subnet").write_text("10.244.1")
         server = cls.enterClassContext(subprocess.Popen(
-            [PYTHON, pathlib.Path(__file__).parent / "clients/fake_cri.py", name, cls.folder]))
+            [PYTHON, CLIENTS / "fake_cri.py", name, cls.folder]))
         cls.addClassCleanup(server.kill)
         wait_for("the socket", (cls.folder / "cri.sock").exists)
         cls.endpoint = f"--container-runtime-endpoint=unix://{cls.folder}/cri.sock"

@@ -12,13 +12,12 @@ import subprocess
 import tempfile
 import unittest
 
-from cluster import MARTLET, Cluster, run, wait_for
+from cluster import MARTLET, RELEASES, Cluster, run, wait_for
 from hosts import Lan
 from images import BUSYBOX, require_containerd
 from network import require_isolated_root
 from test_host_runbooks import CLAIM, PREVIOUS, WRITER
 from test_join import PROCESS
-from test_releases import ARCHIVES
 
 ROUNDS = 20 if os.environ.get("MARTLET_TEST_LONG") else 2
 EXTRA_SECONDS = 15 * ROUNDS
@@ -283,7 +282,7 @@ class EarlierReleaseTests(unittest.TestCase):
 
     def restore(self, archive):
         folder = pathlib.Path(self.enterContext(tempfile.TemporaryDirectory()))
-        run(["tar", "--no-same-owner", "-xf", str(ARCHIVES / archive)], cwd=folder)
+        run(["tar", "--no-same-owner", "-xf", str(RELEASES / archive)], cwd=folder)
         file = folder / "cluster.backup"
         self.assertIn("is in order", run([MARTLET, "backup", "verify", str(file)]).out)
         with restored(file) as (storage, output):

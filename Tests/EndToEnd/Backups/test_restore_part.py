@@ -10,7 +10,7 @@ import subprocess
 import tempfile
 import unittest
 
-from cluster import MARTLET, Cluster, run, wait_for
+from cluster import MARTLET, RELEASES, Cluster, run, wait_for
 from hosts import Lan
 from network import require_isolated_root
 from pods import IDLE, container, mount, resource
@@ -18,7 +18,6 @@ from repository import MOTO, S3, S3_KEYS, back_up, s3_server
 from test_host_runbooks import CLAIM
 from test_join import PROCESS
 from test_store_pages import blocks
-from test_releases import ARCHIVES
 
 EXTRA_SECONDS = 600
 # A command runs restic several times, and each run derives the key anew.
@@ -353,7 +352,7 @@ class FileTests(unittest.TestCase):
         for release in "0.3", "0.4", "0.5", "0.6":
             folder = self.folder / release
             folder.mkdir()
-            run(["tar", "--no-same-owner", "-xf", str(ARCHIVES / f"{release}.tar.xz"),
+            run(["tar", "--no-same-owner", "-xf", str(RELEASES / f"{release}.tar.xz"),
                  "--wildcards", "*cluster.backup", "*volume.txt"], cwd=folder)
             source = f"{release}/cluster.backup --claim default/data-db-0"
             self.martlet(f"backup extract {source} --to {release}/new/files")

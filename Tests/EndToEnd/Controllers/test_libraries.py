@@ -10,7 +10,7 @@ from pathlib import Path
 from cluster import Cluster, is_gone, run, wait_for
 
 
-@unittest.skipUnless(os.environ.get("MARTLET_TEST_EXAMPLES"), "needs tools/build-examples")
+@unittest.skipUnless(os.environ.get("MARTLET_TEST_EXAMPLES"), "needs tools/testing/build-examples")
 class Libraries(unittest.TestCase):
     def program(self, name):
         return shutil.which(name, path=os.environ["MARTLET_TEST_EXAMPLES"])

@@ -11,10 +11,10 @@ import sys
 import threading
 import unittest
 
-from cluster import KUBECTL, MARTLET, Cluster, run, wait_for
+from cluster import KUBECTL, MARTLET, ROOT, Cluster, run, wait_for
 from pods import PodTools, container, mount, pod, resource
 
-EXAMPLES = pathlib.Path(__file__).resolve().parents[2] / "examples"
+EXAMPLES = ROOT / "examples"
 CLAIM = {"accessModes": ["ReadWriteOnce"], "resources": {"requests": {"storage": "1Mi"}}}
 
 

@@ -381,7 +381,8 @@ class Serving(unittest.TestCase):
         cluster = Cluster(replicas=1, nodes=0)
         self.addCleanup(cluster.close)
         prefix = cluster.scratch
-        run([str(ROOT / "tools/install-dashboard"), prefix + "/share/martlet/dashboard"])
+        run([str(ROOT / "tools/building/packaging/install-dashboard"),
+             prefix + "/share/martlet/dashboard"])
         os.mkdir(prefix + "/bin")
         with open(prefix + "/share/martlet/dashboard/vendor/xterm-lib/xterm.js", "a") as file:
             file.write("// the installed copy")

@@ -8,7 +8,7 @@ import subprocess
 import tempfile
 import unittest
 
-from cluster import ETCDCTL, Cluster, free_ports, run, wait_for
+from cluster import CLIENTS, ETCDCTL, Cluster, free_ports, run, wait_for
 from test_etcd_flags import Members
 
 PYTHON = os.environ.get("MARTLET_TEST_PYTHON", "python3")
@@ -72,7 +72,7 @@ class EtcdClientTests(unittest.TestCase):
         return self.cluster.etcdctl("get", prefix, "--prefix", "--keys-only").out.split()
 
     def test_python_etcd3(self):
-        script = os.path.join(os.path.dirname(__file__), "clients", "etcd3_recipes.py")
+        script = str(CLIENTS / "etcd3_recipes.py")
         done = run([PYTHON, script, str(self.cluster.store_port), self.cluster.directory + "/pki"],
                    timeout=120)
         self.assertEqual(done.out.splitlines()[-1], "ok")

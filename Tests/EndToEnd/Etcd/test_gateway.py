@@ -9,7 +9,7 @@ import threading
 import time
 import unittest
 
-from cluster import ETCDCTL, Cluster, run
+from cluster import CLIENTS, ETCDCTL, Cluster, run
 
 PYTHON = os.environ.get("MARTLET_TEST_PYTHON", "python3")
 
@@ -227,7 +227,7 @@ class GatewayTests(unittest.TestCase):
         connection.close()
 
     def test_etcd3gw(self):
-        script = os.path.join(os.path.dirname(__file__), "clients", "etcd3gw_recipes.py")
+        script = str(CLIENTS / "etcd3gw_recipes.py")
         done = run([PYTHON, script, str(self.cluster.store_port), self.cluster.directory + "/pki"],
                    timeout=180)
         self.assertEqual(done.out.splitlines()[-1], "ok")

@@ -345,7 +345,7 @@ class GatewayAPI(unittest.TestCase):
         out = run(
             [
                 os.environ.get("MARTLET_TEST_PYTHON", str(ROOT / ".build/clients/bin/python")),
-                str(ROOT / "Tests/EndToEnd/clients/grpc_through_gateway.py"),
+                str(ROOT / "Tests/Harness/clients/grpc_through_gateway.py"),
                 *(f"{BACKEND_ADDRESS}:{port}" for port in ports),
                 f"127.0.0.1:{self.cluster.tls_port}",
                 "calls.test",

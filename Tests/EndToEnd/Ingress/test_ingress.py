@@ -18,7 +18,7 @@ import unittest
 import uuid
 from concurrent.futures import ThreadPoolExecutor
 
-from cluster import run, wait_for
+from cluster import CLIENTS, run, wait_for
 from ingress_objects import BACKEND_ADDRESS, IngressCluster, ingress, service
 
 FLOOD_BYTES = 256 << 20
@@ -360,7 +360,7 @@ class IngressTests(unittest.TestCase):
     def test_grpc(self):
         self.cluster.apply(*service("rpc", [5051], "kubernetes.io/h2c"), ingress("rpc", "rpc"))
         self.wait_for_status("rpc", 502)
-        script = pathlib.Path(__file__).parent / "clients" / "grpc_through_ingress.py"
+        script = CLIENTS / "grpc_through_ingress.py"
         done = run([os.environ["MARTLET_TEST_PYTHON"], str(script), f"{BACKEND_ADDRESS}:5051",
                     f"127.0.0.1:{self.cluster.http_port}", "rpc.test"])
         self.assertEqual(done.out.splitlines(), 2 * [

@@ -26,7 +26,7 @@ def blocks(name):
 
 class BlockTests(unittest.TestCase):
     def test_no_block_stands_there_untried(self):
-        text = "".join(path.read_text() for path in ROOT.glob("Tests/EndToEnd/test_*runbooks.py"))
+        text = "".join(path.read_text() for path in ROOT.glob("Tests/EndToEnd/*/test_*runbooks.py"))
         tried = set(re.findall(r'self\.paste\("([a-z-]+\.md)", (\d)', text))
         for name in os.listdir(ROOT / "docs" / "runbooks"):
             for number in range(len(blocks(name))):

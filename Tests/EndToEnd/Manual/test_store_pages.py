@@ -98,7 +98,7 @@ ANSWERS = {
 
 # Commands in the pages' sentences, and where they are tried.
 IN_SENTENCES = {
-    "martlet status": "Tests/EndToEnd/test_first_minute.py",
+    "martlet status": "Tests/EndToEnd/Commands/test_first_minute.py",
     "martlet backup": "docs/guides/backups.md",
     "martlet up": "test_0_up",
     "etcdctl auth enable": "test_3_etcdctl",

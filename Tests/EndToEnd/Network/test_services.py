@@ -20,7 +20,8 @@ from network import HOST, NetworkCluster, exchange, require_isolated_root, start
 from policy_cases import PolicyCases
 
 NODES = ["10.244.1.1", "10.244.2.1"]
-needs_ipvs = unittest.skipUnless(os.path.exists("/proc/net/ip_vs"), "needs IPVS; see tools/in-vm")
+needs_ipvs = unittest.skipUnless(os.path.exists("/proc/net/ip_vs"),
+                                 "needs IPVS; see tools/testing/in-vm")
 
 
 class Services(PolicyCases, DualStackCases, unittest.TestCase):

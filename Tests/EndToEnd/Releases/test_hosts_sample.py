@@ -6,13 +6,12 @@ and `objects.json`. The PVC `shop/data` is on the server, and `blog/data` on the
 
 import contextlib
 import json
-import pathlib
 import unittest
 
-from cluster import run, wait_for
+from cluster import RELEASES, run, wait_for
 from hosts import Lan
 
-ARCHIVE = pathlib.Path(__file__).parent / "releases/hosts-0.7.tar.xz"
+ARCHIVE = RELEASES / "hosts-0.7.tar.xz"
 
 
 class HostsSampleTests(unittest.TestCase):

@@ -8,12 +8,12 @@ import unittest
 
 import output_promises
 import promises
-from cluster import ROOT
+from cluster import RELEASES, ROOT
 
 sys.path.append(str(ROOT / "tools"))
 from testing import previous_tests
 
-RECORDS = sorted((pathlib.Path(__file__).parent / "releases").glob("*.txt"))
+RECORDS = sorted(RELEASES.glob("*.txt"))
 FROZEN = {"0.3": "40f9d92c24ff391d7d5f7d833cd50d0cef705d2edf30d90822879d25567a7322",
           "0.4": "7cf5c62ca427aed600f105289a6cebcc21c44642243a5256bf83d1ece9331905",
           "0.5": "eff81908580d24facc2731036bbeb7c7dd466a070a47bf5e499f88aa03d54c4b",

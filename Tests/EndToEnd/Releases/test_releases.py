@@ -6,10 +6,9 @@ import pathlib
 import shutil
 import unittest
 
-from cluster import DUMP, MARTLET, Cluster, run, wait_for
+from cluster import DUMP, MARTLET, RELEASES, Cluster, run, wait_for
 from network import require_isolated_root
 
-ARCHIVES = pathlib.Path(__file__).parent / "releases"
 # The volumes of the samples name a directory here.
 FOLDER = pathlib.Path("/srv/sample")
 
@@ -22,7 +21,7 @@ class ReleaseChecks:
         run(["mount", "-t", "tmpfs", "tmpfs", str(FOLDER.parent)])
         self.addCleanup(run, ["umount", "-l", str(FOLDER.parent)])
         FOLDER.mkdir()
-        run(["tar", "--no-same-owner", "-xf", f"{ARCHIVES}/{self.release}.tar.xz"], cwd=FOLDER)
+        run(["tar", "--no-same-owner", "-xf", f"{RELEASES}/{self.release}.tar.xz"], cwd=FOLDER)
 
     def test_data_directory(self):
         self.check(Cluster(FOLDER / "cluster"))

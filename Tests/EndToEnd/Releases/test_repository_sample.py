@@ -13,10 +13,9 @@ import pathlib
 import tempfile
 import unittest
 
-from cluster import MARTLET, Cluster, run, wait_for
+from cluster import MARTLET, RELEASES, Cluster, run, wait_for
 from network import require_isolated_root
 
-ARCHIVES = pathlib.Path(__file__).parent / "releases"
 NEW = os.environ.get("MARTLET_TEST_NEW_RESTIC", "")
 
 
@@ -29,7 +28,7 @@ class SampleChecks:
     def setUp(self):
         require_isolated_root()
         self.folder = folder = pathlib.Path(self.enterContext(tempfile.TemporaryDirectory()))
-        run(["tar", "--no-same-owner", "-xpf", str(ARCHIVES / self.archive)], cwd=folder)
+        run(["tar", "--no-same-owner", "-xpf", str(RELEASES / self.archive)], cwd=folder)
         self.copies = {(path.parent.name, path.name): tree(path)
                        for path in folder.glob("expected/*/*")}
         self.assertEqual(len(self.copies), 4)

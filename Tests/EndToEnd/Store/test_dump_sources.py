@@ -10,7 +10,7 @@ import subprocess
 import tempfile
 import unittest
 
-from cluster import DUMP, MARTLET, Cluster, run, wait_for
+from cluster import DUMP, MARTLET, RELEASES, Cluster, run, wait_for
 from etcd import DEBIAN, WHEEL, Etcd
 from pods import IDLE, container, resource
 
@@ -177,7 +177,7 @@ class ClusterFileTests(unittest.TestCase):
 
 class ReleaseFileTests(unittest.TestCase):
     def test_the_files_of_every_release_open_and_stay_as_they_are(self):
-        for archive in sorted(pathlib.Path(__file__).parent.glob("releases/[0-9]*.tar.xz")):
+        for archive in sorted(RELEASES.glob("[0-9]*.tar.xz")):
             with self.subTest(archive.name), tempfile.TemporaryDirectory() as name:
                 run(["tar", "--no-same-owner", "--exclude=node-*", "--exclude=lock.mdb", "-xf",
                      str(archive)], cwd=name)

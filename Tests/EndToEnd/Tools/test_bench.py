@@ -7,7 +7,7 @@ import tempfile
 import unittest
 from unittest import mock
 
-sys.path.insert(0, str(pathlib.Path(__file__).resolve().parents[2] / "tools" / "benchmarks"))
+sys.path.insert(0, str(pathlib.Path(__file__).resolve().parents[3] / "tools" / "benchmarks"))
 import bench_etcd  # noqa: E402
 import bench_histogram  # noqa: E402
 import bench_profile  # noqa: E402

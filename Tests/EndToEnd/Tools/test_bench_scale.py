@@ -10,9 +10,9 @@ import unittest
 from unittest import mock
 from xml.etree import ElementTree
 
-from cluster import BENCH_ENVIRONMENT
+from cluster import BENCH_ENVIRONMENT, ROOT
 
-TOOLS = pathlib.Path(__file__).resolve().parents[2] / "tools"
+TOOLS = ROOT / "tools"
 sys.path.append(str(TOOLS / "benchmarks"))
 from ratio_plot import Ratio, plot  # noqa: E402
 from scale_pods import replicas_for, template  # noqa: E402

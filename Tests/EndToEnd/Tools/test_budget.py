@@ -76,7 +76,7 @@ class SelectionTests(unittest.TestCase):
 
     def test_a_changed_module_comes_before_its_area_and_that_before_older_changes(self):
         order = optional(budgeted(
-            [[CHANGES["ingress"], "Tests/EndToEnd/test_clock.py"], [CHANGES["backups"]]],
+            [[CHANGES["ingress"], "Tests/EndToEnd/Store/test_clock.py"], [CHANGES["backups"]]],
             spare_minutes=90))
         count = len(jobs_of("ingress"))
         self.assertEqual((order[0], set(order[1:count + 1])), ("test_clock", jobs_of("ingress")))
@@ -85,12 +85,13 @@ class SelectionTests(unittest.TestCase):
                       jobs_of("backups"))
 
     def test_a_later_change_of_a_common_helper_hides_nothing(self):
-        earlier = [[CHANGES["agent"]], [CHANGES["backups"]], ["Tests/EndToEnd/test_history.py"]]
+        earlier = [[CHANGES["agent"]], [CHANGES["backups"]],
+                   ["Tests/EndToEnd/History/test_history.py"]]
         wanted = {"test_history", *jobs_of("agent")}
         # The budget grows with the area, and leaves room for the rotation's longest job.
         minutes = sum(job.cost.wall for job in JOBS if job.name in wanted) / 60
         for turn in range(6):
-            schedule = budgeted([["Tests/EndToEnd/cluster.py"], *earlier], turn, minutes)
+            schedule = budgeted([["Tests/Harness/cluster.py"], *earlier], turn, minutes)
             self.assertEqual(optional(schedule), optional(budgeted(earlier, turn, minutes)))
             self.assertLess(wanted, played(schedule))
             self.assertLess(played(schedule), {job.name for job in JOBS})
@@ -98,7 +99,7 @@ class SelectionTests(unittest.TestCase):
     def test_a_file_that_a_module_runs_picks_it(self):
         for path, name in (("node_driver.py", "test_drivers"),
                            ("clients/fake_cri.py", "test_other_runtimes")):
-            self.assertIn(name, optional(budgeted([["Tests/EndToEnd/" + path]]))[:priority.FEW])
+            self.assertIn(name, optional(budgeted([["Tests/Harness/" + path]]))[:priority.FEW])
 
     def test_only_a_change_of_a_tool_picks_its_tests(self):
         self.assertEqual(optional(budgeted([["tools/check"]]))[0], "test_loop")
@@ -235,7 +236,7 @@ class RunTests(unittest.TestCase):
         self.assertLessEqual({job.name for job in jobs}, TABLE.keys())
         drill = next(job for job in jobs if job.name == "operator drill")
         self.assertRegex(exploring.replay(judge(drill, drill.cost, "", "", "failed"), Host()),
-                         r"&& tools/isolated tools/drill .*--seed \d{6,}\)$")
+                         r"&& tools/isolated tools/campaigns/drill .*--seed \d{6,}\)$")
 
     def test_explore_names_a_failure_and_sums_up_when_interrupted(self):
         hangs = "echo $$ $(nice) >>hung; exec sleep 600"

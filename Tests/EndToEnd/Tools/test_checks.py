@@ -20,7 +20,7 @@ FAULTS = [
     ("Sources/Storage/Store/New.swift", "import Objects\n", "not in a lower layer"),
     ("Sources/Plugins/Unknown/New.swift", "import Basics\n", "Unknown is not listed"),
     ("Sources/Support/Scheduler/New.swift", "import Basics\n", "Support/Scheduler is not listed"),
-    ("Sources/Plugins/Network/ClusterDNS/New.swift", "import Keyspace\n", "part of the storage engine"),
+    ("Sources/Plugins/Network/ClusterDNS/New.swift", "import Keyspace\n", "the storage engine"),
     ("Sources/Plugins/Scheduler/New.swift", "import AgentCore\n", "not in a lower layer"),
     ("Sources/Plugins/NodeAgent/CRI/New.swift", "import Scheduler\n", "part of another plugin"),
     ("Sources/Hosts/HostFiles/New.swift", "import ClusterDNS\n", "is in PluginParameters"),
@@ -45,9 +45,10 @@ class CheckTests(unittest.TestCase):
         self.root = pathlib.Path(self.enterContext(tempfile.TemporaryDirectory()))
         for name in "tools/linting", "tools/testing":
             shutil.copytree(ROOT / name, self.root / name)
-        for name in ("tools/lint", "tools/isolated", "ruff.toml", "mypy.ini", ".swift-format",
-                     "Package.swift", "Tests/EndToEnd/run.py", "Tests/EndToEnd/cluster.py",
-                     "Tests/EndToEnd/reports.py", "Tests/EndToEnd/polled_reads.py", ".gitignore"):
+        for name in ("tools/linting/lint", "tools/isolated", "ruff.toml", "mypy.ini",
+                     ".swift-format", "Package.swift", "Tests/EndToEnd/run.py",
+                     "Tests/Harness/cluster.py", "Tests/Harness/reports.py",
+                     "Tests/Harness/polled_reads.py", ".gitignore"):
             self.write(name, (ROOT / name).read_text()).chmod(0o755)
 
     def write(self, name, text):
@@ -57,7 +58,7 @@ class CheckTests(unittest.TestCase):
         return path
 
     def lint(self, path):
-        return run([str(self.root / "tools/lint"), str(path)], check=False, timeout=180)
+        return run([str(self.root / "tools/linting/lint"), str(path)], check=False, timeout=180)
 
     def test_faults_in_untracked_files_fail(self):
         run(["git", "init", "--quiet", str(self.root)])
@@ -137,7 +138,7 @@ class CheckTests(unittest.TestCase):
         self.assertEqual(self.lint(source).code, 0)
 
     def test_the_diagram_follows_the_manifest(self):
-        advice = "run tools/make-module-diagram"
+        advice = "run tools/generators/make-module-diagram"
         for name in "docs/images/modules.dot", "docs/images/modules.svg":
             self.write(name, (ROOT / name).read_text())
         self.assertNotIn(advice, self.lint(self.root / "Package.swift").out)
@@ -148,7 +149,7 @@ class CheckTests(unittest.TestCase):
     def test_a_moved_file_stays_exempt_but_a_namesake_is_checked(self):
         moved = self.write("Tests/Moved/wire.py", "import os\n")
         self.assertEqual(self.lint(moved).code, 0)
-        self.assertEqual(self.lint(self.write("Tests/EndToEnd/wire.py", "import os\n")).code, 0)
+        self.assertEqual(self.lint(self.write("Tests/Harness/wire.py", "import os\n")).code, 0)
         self.assertEqual(self.lint(moved).code, 1)
 
     def test_every_page_is_within_two_links_of_the_index(self):
@@ -177,8 +178,8 @@ class CheckTests(unittest.TestCase):
                    check=False, cwd=ROOT)
 
     def test_a_stage_without_its_peer_counts_as_skipped(self):
-        done = self.stages(
-            "stage one true; stage two env MARTLET_TEST_KUBE_FOLDER=/none tools/kube-compare")
+        done = self.stages("stage one true; stage two env MARTLET_TEST_KUBE_FOLDER=/none "
+                           "tools/comparisons/kube-compare")
         self.assertEqual((done.code, done.out.splitlines()[-1]),
                          (0, "1 passed, 0 failed, 1 skipped"), done)
         self.assertRegex(done.out, " s  skipped  two\n")
@@ -223,7 +224,7 @@ class CheckTests(unittest.TestCase):
 
     def run_modules(self, *flags, **bodies):
         for name, body in bodies.items():
-            self.write(f"Tests/EndToEnd/test_{name}.py",
+            self.write(f"Tests/EndToEnd/Store/test_{name}.py",
                        "import os, signal, unittest\n"
                        f"class Tests(unittest.TestCase):\n    def test(self):\n        {body}\n")
         return run([sys.executable, str(self.root / "Tests/EndToEnd/run.py"), *flags], check=False)

@@ -1,4 +1,4 @@
-"""tools/controller-compare replays its scenarios, and excuses only the known differences."""
+"""controller-compare replays its scenarios, and excuses only the known differences."""
 
 import sys
 import unittest

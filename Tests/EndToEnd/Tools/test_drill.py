@@ -1,4 +1,4 @@
-"""The parts of tools/drill that need no cluster: its plans, its judge and its faults."""
+"""The parts of tools/campaigns/drill that need no cluster: its plans, its judge and its faults."""
 
 import pathlib
 import shutil

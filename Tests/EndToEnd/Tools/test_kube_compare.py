@@ -1,4 +1,4 @@
-"""tools/kube-compare explains the known differences from kube-apiserver, and no others."""
+"""kube-compare explains the known differences from kube-apiserver, and no others."""
 
 import re
 import sys

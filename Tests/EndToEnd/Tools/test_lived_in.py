@@ -1,4 +1,4 @@
-"""The parts of tools/lived-in that need no cluster: its plans, its check and its arguments."""
+"""The parts of lived-in that need no cluster: its plans, its check and its arguments."""
 
 import hashlib
 import itertools
@@ -24,7 +24,8 @@ PLANS = [generate(seed) for seed in range(-5, 300)]
 
 class PlanTests(unittest.TestCase):
     def test_another_process_gets_the_same_plan_from_a_seed(self):
-        listed = run([f"{ROOT}/tools/lived-in", "--campaign", "undo", "--seed", "7", "--list"])
+        listed = run([f"{ROOT}/tools/campaigns/lived-in", "--campaign", "undo", "--seed", "7",
+                      "--list"])
         self.assertEqual(listed.out.splitlines(), list(map(str, [*generate(7), overlap(7)])))
 
     def test_every_plan_has_the_dangerous_cases(self):
@@ -54,7 +55,7 @@ class PlanTests(unittest.TestCase):
                               ("--upgrade", "needs --hosts 3"),
                               ("--hosts 3 --upgrade -- true", "nor a command"),
                               ("--patience nan", "--patience")]:
-            done = run([f"{ROOT}/tools/lived-in", *line.split()], check=False)
+            done = run([f"{ROOT}/tools/campaigns/lived-in", *line.split()], check=False)
             self.assertEqual(done.code, 2)
             self.assertIn(message, done.err.splitlines()[-1])
 

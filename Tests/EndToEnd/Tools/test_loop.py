@@ -44,7 +44,7 @@ class CheckTests(unittest.TestCase):
         shutil.copytree(ROOT / "tools", cls.root / "tools")
         shutil.copy(ROOT / ".swift-format", cls.root)
         cls.write("tools/generators/make-messages", "#!/bin/sh\n")
-        cls.write("tools/make-command-reference", "#!/bin/sh\n! cat stale 2>/dev/null\n")
+        cls.write("tools/generators/make-command-reference", "#!/bin/sh\n! cat stale 2>/dev/null\n")
         cls.write(".gitignore", ".build\ntools\n")
         cls.write("Package.swift", MANIFEST)
         cls.write(SOURCE, ANSWER)

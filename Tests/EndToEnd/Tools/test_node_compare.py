@@ -1,4 +1,4 @@
-"""tools/node-compare replays its pods, varies their fields, and excuses only known differences."""
+"""node-compare replays its pods, varies their fields, and excuses only known differences."""
 
 import json
 import re

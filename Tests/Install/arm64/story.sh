@@ -2,7 +2,7 @@
 # The README's story with pages of 4 KiB and of 16 KiB. Each data directory also runs with the other size.
 
 # An amd64 host wrote this release's sample.
-prepare() { tar -xf Tests/EndToEnd/releases/0.6.tar.xz --one-top-level="$2/amd64"; }
+prepare() { tar -xf Tests/Releases/0.6.tar.xz --one-top-level="$2/amd64"; }
 
 has_said_ready() {
     systemctl -q is-active story || { cat up.log; exit 1; }

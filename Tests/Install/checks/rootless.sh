@@ -6,7 +6,7 @@ prepare() {
     Tests/Install/copy-postgres "$2/postgres"
     need busybox-static
     cp "$(command -v docker-registry)" "$2/bin"
-    PYTHONPATH=Tests/EndToEnd python3 - "$2" <<'END'
+    PYTHONPATH=Tests/Harness:Tests/EndToEnd/Commands python3 - "$2" <<'END'
 import json, pathlib, shutil, sys
 from images import Image, Registry
 from test_isolated import HOST, application

@@ -5,7 +5,7 @@
 # They are not static, so they bring busybox and the libraries that the guest lacks.
 pack() {
     local program=$3 tree=$2/tree old=$2/packaging library role
-    git archive "$(sed -n "s/^ *$1) commit=\(\w*\).*/\1/p" tools/build-previous)" packaging | tar -xC "$2"
+    git archive "$(sed -n "s/^ *$1) commit=\(\w*\).*/\1/p" tools/testing/build-previous)" packaging | tar -xC "$2"
     install -D -t "$tree/usr/bin" "$program"{,-shim} "$(type -P busybox)"
     for library in $(ldd "$program" | grep -o '/lib/[^ ]*'); do
         [ -e "$2/..$library" ] || install -D "$library" "$tree/usr$library"
@@ -29,8 +29,8 @@ pack() {
 }
 
 prepare() {
-    [[ -v MARTLET_TEST_RELEASE_0_4 ]] || tools/build-previous 0.4
-    [[ -v MARTLET_TEST_PREVIOUS ]] || tools/build-previous
+    [[ -v MARTLET_TEST_RELEASE_0_4 ]] || tools/testing/build-previous 0.4
+    [[ -v MARTLET_TEST_PREVIOUS ]] || tools/testing/build-previous
     need busybox-static
     pack 0.4 "$2" "${MARTLET_TEST_RELEASE_0_4:-.build/previous-0.4/martlet}"
     pack 0.6 "$2" "${MARTLET_TEST_PREVIOUS:-.build/previous/martlet}"

@@ -1,1 +1,1 @@
-"""The modules of tools/drill."""
+"""The modules of tools/campaigns/drill."""

@@ -1,1 +1,1 @@
-"""The parts of tools/lived-in. Other programs start with `campaigns.lived_in.fixture`."""
+"""The parts of tools/campaigns/lived-in. Other programs start with `campaigns.lived_in.fixture`."""

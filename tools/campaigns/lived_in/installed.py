@@ -1,6 +1,6 @@
 """The lived-in cluster on the service `martlet-server` of this machine, through a backup, a restore
 and a reload of the firewall. It destroys that cluster, so it is for the guest of
-tools/try-packages. The argument is what the version of containerd must begin with."""
+tools/testing/try-packages. The argument is what the version of containerd must begin with."""
 
 import json
 import os

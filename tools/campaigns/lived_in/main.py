@@ -14,7 +14,7 @@ import traceback
 from pathlib import Path
 
 ROOT = Path(__file__).resolve().parents[3]
-sys.path[:1] = [str(ROOT / "tools"), str(ROOT / "Tests/EndToEnd")]
+sys.path[:1] = [str(ROOT / "tools"), str(ROOT / "Tests/Harness")]
 
 from cluster import MARTLET
 from campaigns.drills.ledger import Finding
@@ -25,12 +25,12 @@ from campaigns.lived_in import (campaign, diagnosing, freezing, overlapping, par
 from campaigns.lived_in.fixture import LivedIn, lived_in
 from campaigns.lived_in.plan import generate, overlap
 
-# With --parse, this exit code tells tools/lived-in that the arguments ask for a cluster.
+# With --parse, this exit code tells tools/campaigns/lived-in that the arguments ask for a cluster.
 NEEDS_CLUSTER = 10
 
 
 def arguments() -> argparse.Namespace:
-    parser = argparse.ArgumentParser(prog="tools/lived-in", description=__doc__)
+    parser = argparse.ArgumentParser(prog="tools/campaigns/lived-in", description=__doc__)
     parser.add_argument("--hosts", type=int, choices=[1, 3], default=1, help="servers (default 1)")
     parser.add_argument("--aged", action="store_true",
                         help="add deletions, a compaction, a day's renewals and a stop of days")
@@ -133,11 +133,12 @@ def main() -> int:
         print(*generate(options.seed), overlap(options.seed), sep="\n")
         return 0
     if os.geteuid() != 0:
-        sys.exit("tools/lived-in needs root")
+        sys.exit("tools/campaigns/lived-in needs root")
     if not os.access(MARTLET, os.X_OK):
         sys.exit(f"there is no {MARTLET}; run tools/build")
     if options.upgrade and not os.path.isfile(os.environ.get(PREVIOUS, "")):
-        sys.exit(f"{PREVIOUS} must name the previous release's martlet; see tools/build-previous")
+        sys.exit(f"{PREVIOUS} must name the previous release's martlet;"
+                 " see tools/testing/build-previous")
     if options.parse:
         return NEEDS_CLUSTER
     try:
@@ -150,7 +151,7 @@ def main() -> int:
         print("FAILED:", *str(error).split())
         prefix = "".join(f"{name}={shlex.quote(os.environ[name])} "
                          for name in ("MARTLET_TEST_BINARIES", PREVIOUS) if os.environ.get(name))
-        print(f"replay: {prefix}tools/lived-in {shlex.join(sys.argv[1:])}")
+        print(f"replay: {prefix}tools/campaigns/lived-in {shlex.join(sys.argv[1:])}")
         return 1
 
 

@@ -1,1 +1,1 @@
-"""The parts of tools/swap-campaign."""
+"""The parts of tools/campaigns/swap-campaign."""

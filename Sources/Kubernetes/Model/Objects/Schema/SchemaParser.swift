@@ -1,6 +1,6 @@
 import Basics
 
-/// Reads the packed tables that tools/make-schema writes, once, at first use.
+/// Reads the packed tables that tools/generators/make-schema writes, once, at first use.
 ///
 /// Lines: `#package`, `=Message`, and fields as words: name, number, type, flags. Types: `s`
 /// string, `i` int32, `l` int64, `b` bool, `d` double, `y` bytes, `.Name` a message of the same

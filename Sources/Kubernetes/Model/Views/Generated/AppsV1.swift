@@ -1,4 +1,4 @@
-// Made by tools/make-schema. Do not edit.
+// Made by tools/generators/make-schema. Do not edit.
 // swift-format-ignore-file
 
 public import Basics
