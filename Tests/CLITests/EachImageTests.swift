@@ -8,7 +8,7 @@ struct EachImageTests {
         do {
             try await forEachImage(operands, toBe: "imported") {
                 tried.append($0)
-                if $0.hasPrefix("bad") { throw CommandError("no such file") }
+                if $0.hasPrefix("bad") { throw HostError("no such file") }
             }
             return (tried, nil)
         } catch { return (tried, "\(error)") }

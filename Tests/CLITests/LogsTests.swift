@@ -28,7 +28,7 @@ struct LogsTests {
 
     @Test func anUnknownComponentListsTheOthers() throws {
         let all = try logs(.process)
-        let error = #expect(throws: CommandError.self) {
+        let error = #expect(throws: HostError.self) {
             try ComponentLog.select("../pki", among: all)
         }
         #expect(error?.message.contains("it has replica-1, node-1, network.") == true)
@@ -61,6 +61,6 @@ struct LogsTests {
 
     @Test func anUnreadableLogIsNotAnEmptyOne() throws {
         try folder.makeDirectory("log")
-        #expect(throws: CommandError.self) { try LogReader(path: folder.path + "/log").newLines() }
+        #expect(throws: HostError.self) { try LogReader(path: folder.path + "/log").newLines() }
     }
 }

@@ -28,7 +28,7 @@ struct ClusterPortsTests {
     }
 
     @Test func noFreePortIsAnError() {
-        #expect(throws: CommandError.self) {
+        #expect(throws: HostError.self) {
             try ClusterPorts.choose(given: [:], previous: [:]) { _ in false }
         }
     }
@@ -80,7 +80,7 @@ struct KubeconfigEntriesTests {
         #expect(try config.freeName(for: "work", owner: "/1", besides: [theirs]) == "martlet-work")
         config.setContext("martlet-work", from: source, owner: "/1")
         #expect(try config.freeName(for: "work", owner: "/1") == "martlet-work")
-        #expect(throws: CommandError.self) {
+        #expect(throws: HostError.self) {
             try config.freeName(for: "work", owner: "/2", besides: [theirs])
         }
     }

@@ -33,7 +33,7 @@ struct HostCredentialsTests {
     func `A CA that has lost one of its files is not replaced`(name: String) throws {
         _ = try ClusterPKI(directory, now: .now())
         Files.remove("\(directory.pkiPath)/\(name)")
-        let error = #expect(throws: CommandError.self) { try ClusterPKI(directory, now: .now()) }
+        let error = #expect(throws: HostError.self) { try ClusterPKI(directory, now: .now()) }
         #expect(error?.message.contains("\(name) is missing") == true)
         #expect(!Files.exists("\(directory.pkiPath)/\(name)"))
     }

@@ -47,7 +47,7 @@ struct HostStateTests {
         Files.remove(path)
         try directory.load().requireReadableState()
         try Files.symbolicLink(path, to: "nowhere")
-        let error = #expect(throws: CommandError.self) {
+        let error = #expect(throws: HostError.self) {
             try directory.load().requireReadableState()
         }
         #expect(error?.message.contains(path) == true)

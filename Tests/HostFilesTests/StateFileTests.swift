@@ -36,7 +36,7 @@ struct StateFileTests {
         default: try Files.write(Bytes(damage.utf8), to: path)
         }
         let before = Files.identity(path)
-        let error = #expect(throws: CommandError.self) { try read(name) }
+        let error = #expect(throws: HostError.self) { try read(name) }
         #expect(error?.message.contains(path) == true)
         #expect(Files.identity(path) == before)
         Files.remove(path)
@@ -47,7 +47,7 @@ struct StateFileTests {
         let path = scratch.path + "/pki/deep/key"
         #expect(try StateFile(text: path).get() == nil)
         try Files.symbolicLink(scratch.path + "/pki", to: "disk")
-        #expect(throws: CommandError.self) { try StateFile(text: path).get() }
+        #expect(throws: HostError.self) { try StateFile(text: path).get() }
         try Files.makeDirectories(scratch.path + "/disk/deep")
         #expect(try StateFile(text: path).get() == nil)
         try Files.write(Bytes("x".utf8), to: path)
@@ -71,7 +71,7 @@ struct StateFileTests {
         let cut = Bytes(whole.prefix(Int.random(in: 0..<whole.count, using: &random)))
         for damaged in [cut, mistyped.bytes()] {
             try Files.write(damaged, to: directory.layoutPath)
-            #expect(throws: CommandError.self) { try directory.load().layout }
+            #expect(throws: HostError.self) { try directory.load().layout }
         }
     }
 }

@@ -51,7 +51,7 @@ struct JoinedPlanTests {
             var options = HostOptions(role: .server)
             edit(&options)
             let plan = try JoinedPlan(options, cluster(joined: host(.server)))
-            #expect(throws: CommandError.self) {
+            #expect(throws: HostError.self) {
                 try plan.settings(hostName: "c", address: address)
             }
         }
@@ -69,7 +69,7 @@ struct JoinedPlanTests {
                 6443, 2379, 2380,
             ])
         network.ingressPort = 2380
-        #expect(throws: CommandError.self) {
+        #expect(throws: HostError.self) {
             try NeededPort.joined(host(.server), network, hasReplica: true)
         }
         #expect(

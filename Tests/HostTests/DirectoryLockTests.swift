@@ -8,7 +8,7 @@ struct DirectoryLockTests {
         defer { Files.remove(path) }
         try await onThread {
             let first = try DirectoryLock(path: path)
-            #expect(throws: CommandError.self) { try DirectoryLock(path: path) }
+            #expect(throws: HostError.self) { try DirectoryLock(path: path) }
             #expect(try DirectoryLock(path: path, waitingMilliseconds: 30) == nil)
             let thread = OSThread.start("release") { first.release() }
             try #require(try DirectoryLock(path: path, waitingMilliseconds: 60_000)).release()

@@ -14,9 +14,9 @@ import Testing
 
     @Test func `Arguments stay text and a missing program is an error`() throws {
         #expect(try HostProgram.runBlocking("echo", ["$HOME; *"]).outputText == "$HOME; *\n")
-        #expect(throws: CommandError.self) { try HostProgram.runBlocking("no-such-program", []) }
-        #expect(throws: CommandError.self) { try HostProgram.runBlocking("echo", ["a\0b"]) }
-        #expect(throws: CommandError.self) { try HostProgram.runBlocking("/tmp", []) }
+        #expect(throws: HostError.self) { try HostProgram.runBlocking("no-such-program", []) }
+        #expect(throws: HostError.self) { try HostProgram.runBlocking("echo", ["a\0b"]) }
+        #expect(throws: HostError.self) { try HostProgram.runBlocking("/tmp", []) }
     }
 
     @Test func `Bytes of the environment that are not UTF-8 reach the program`() async {
@@ -30,7 +30,7 @@ import Testing
     @Test func `A signal is a status, and a failure has the last words`() throws {
         #expect(try HostProgram.runBlocking("sh", ["-c", "kill -TERM $$"]).status == 128 + SIGTERM)
         let script = "echo 'sh: one' >&2; echo noise >&2; echo two >&2; exit 1"
-        let error = #expect(throws: CommandError.self) {
+        let error = #expect(throws: HostError.self) {
             try HostProgram.output("sh", ["-c", script], omitting: "noise")
         }
         #expect(error?.message == "sh: one; two")
@@ -52,7 +52,7 @@ import Testing
         let file = "/tmp/martlet-late-\(UInt64.random(in: .min ... .max))"
         defer { Files.remove(file) }
         let script = "trap '' TERM; sleep 600 & echo $$ $! >\"$0\"; wait"
-        let error = await #expect(throws: CommandError.self) {
+        let error = await #expect(throws: HostError.self) {
             try await HostProgram.run("sh", ["-c", script, file], within: .seconds(2))
         }
         #expect(error?.message == "sh did not finish within 2 s and was killed")

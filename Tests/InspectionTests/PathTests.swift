@@ -21,9 +21,9 @@ struct PathTests {
     @Test func whatCannotBeWrittenIsRefused() throws {
         try Files.symbolicLink(folder.path + "/loop", to: "loop")
         for name in [folder.path, folder.path + "/loop", ""] {
-            #expect(throws: CommandError.self) { try OutputPath(name) }
+            #expect(throws: HostError.self) { try OutputPath(name) }
         }
-        #expect(throws: CommandError.self) { try OutputPath.folder("-") }
+        #expect(throws: HostError.self) { try OutputPath.folder("-") }
     }
 
     @Test func aPipeIsReadThroughACopyThatMessagesDoNotName() async throws {

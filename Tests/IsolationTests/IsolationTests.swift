@@ -90,7 +90,7 @@ struct HostTests {
         func outcome(isV2: Bool = true, _ controllers: String?) -> String {
             let found = CgroupDelegation(isRoot: false, hasCgroupsV2: isV2) { words in
                 if words.last == "--help" { return "  --expand-environment=BOOL" }
-                guard let controllers else { throw CommandError("no bus") }
+                guard let controllers else { throw HostError("no bus") }
                 return controllers
             }
             return switch found {

@@ -15,7 +15,7 @@ struct RuntimeRequestTests {
         request.kind = .simulated
         #expect(try RuntimeSettings.resolve(request, in: directory.load()).kind == .simulated)
         try Files.symbolicLink(directory.nodePath("node-1"), to: "nowhere")
-        #expect(throws: CommandError.self) {
+        #expect(throws: HostError.self) {
             try RuntimeSettings.resolve(request, in: directory.load())
         }
     }

@@ -62,13 +62,13 @@ final class FakeMachine: ClusterAPI {
         machine.withAPI = { _, work in try blockOn { try await work(self) } }
         machine.perform = { step, work in
             try self.state.withLock { state in
-                guard state.steps < state.killedAt else { throw CommandError("killed") }
+                guard state.steps < state.killedAt else { throw HostError("killed") }
                 state.steps += 1
                 // The scheduler uses every node that exists.
                 state.nodesWithPods.formUnion(state.nodes.keys)
                 guard state.steps - 1 == state.failsAt else { return }
                 state.hasFailedStep = true
-                throw CommandError("broken")
+                throw HostError("broken")
             }
             if step != .issueCertificates { try work() }
         }
@@ -102,7 +102,7 @@ final class FakeMachine: ClusterAPI {
         let launch = try launcher.setUp(reportingTo: RunReporter(beginning: wanted))
         guard serves else {
             launch.end()
-            throw CommandError("no server")
+            throw HostError("no server")
         }
         let layout = try directory.load().layout
         state.withLock { state in
@@ -111,6 +111,6 @@ final class FakeMachine: ClusterAPI {
         try launch.noteServing()
         try launch.noteReady()
         state.withLock { $0.isRunning = $0.steps < $0.killedAt }
-        if try directory.runRecord.get()?.isConverged != true { throw CommandError("broken") }
+        if try directory.runRecord.get()?.isConverged != true { throw HostError("broken") }
     }
 }

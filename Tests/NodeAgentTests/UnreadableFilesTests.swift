@@ -72,7 +72,7 @@ final class UnreadableFilesTests {
         #expect(try Ledger<Note>(directory: root)["a"].count == 1)
         for text in ["", #"{"format": 2}"#] {
             try Files.write(Bytes(text.utf8), to: root + "/b")
-            #expect(throws: CommandError.self) { try Ledger<Note>(directory: root) }
+            #expect(throws: HostError.self) { try Ledger<Note>(directory: root) }
         }
         try spoil("b")
         #expect(throws: FileError.self) { try Ledger<Note>(directory: root) }

@@ -96,15 +96,15 @@ struct ClusterRecoveryTests {
     func anUnreadableIDIsNotTakenForAMissingOne(text: String) throws {
         let old = try layOut(replicas: 3, surviving: [2])
         try Files.write(Bytes(text.utf8), to: directory.nodePath("node-1") + "/runtime-id.json")
-        #expect(throws: CommandError.self) { try RuntimeIdentity.of("node-1", in: directory, old) }
-        #expect(throws: CommandError.self) { try ClusterRecovery(dataDir: directory.path).run() }
+        #expect(throws: HostError.self) { try RuntimeIdentity.of("node-1", in: directory, old) }
+        #expect(throws: HostError.self) { try ClusterRecovery(dataDir: directory.path).run() }
         #expect(try directory.load().layout == old)
     }
 
     @Test(arguments: [[], [1, 3]])
     func nothingChangesWithoutASurvivorOrWithAMajority(surviving: [Int]) throws {
         let old = try layOut(replicas: 3, surviving: surviving)
-        #expect(throws: CommandError.self) { try ClusterRecovery(dataDir: directory.path).run() }
+        #expect(throws: HostError.self) { try ClusterRecovery(dataDir: directory.path).run() }
         #expect(try directory.load().layout == old)
         #expect(try !Files.isPresent(directory.path + "/before-recover"))
     }
@@ -118,7 +118,7 @@ struct ClusterRecoveryTests {
         var recovery = ClusterRecovery(dataDir: directory.path)
         recovery.replicas = 5
         #expect(throws: FileError.self) { try recovery.run() }
-        #expect(throws: CommandError.self) { try ReplicaExchange(directory).requireFinished() }
+        #expect(throws: HostError.self) { try ReplicaExchange(directory).requireFinished() }
         Files.remove(directory.replicaPath(blocked))
         let outcome = try recovery.run()
         try ReplicaExchange(directory).requireFinished()
@@ -174,7 +174,7 @@ struct ClusterRecoveryTests {
     @Test func anAgentHasNothingToRecover() throws {
         try layOut(replicas: 1, surviving: [])
         try makeJoined(.agent)
-        let error = #expect(throws: CommandError.self) {
+        let error = #expect(throws: HostError.self) {
             try ClusterRecovery(dataDir: directory.path).run()
         }
         #expect(error?.message.contains("belongs to an agent") == true)

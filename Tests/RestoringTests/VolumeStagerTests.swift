@@ -41,7 +41,7 @@ import VolumeCopies
     {
         defer { folder.remove() }
         try stage(archive)
-        #expect(throws: CommandError.self) { try stage(archive) }
+        #expect(throws: HostError.self) { try stage(archive) }
         try Files.makeDirectories(storage + "/.staged/.left-by-a-killed-agent")
         let start = MonotonicTime(nanoseconds: 0)
         try stager.sweep(now: start)

@@ -30,7 +30,7 @@ package struct HealthClient: Sendable {
     /// Nil if the server's release names none.
     func peers() async throws -> [ProbePeer]? {
         guard let connection = await channel?.currentConnection() else {
-            throw CommandError("no server answers")
+            throw HostError("no server answers")
         }
         return try await Self.ask(.peers, on: connection)
     }
@@ -90,7 +90,7 @@ package struct HealthClient: Sendable {
         // An earlier release takes it for a path of the API, which no node may read.
         if [403, 404].contains(response.status) { return nil }
         guard response.status == 200 else {
-            throw CommandError("HTTP status \(response.status)")
+            throw HostError("HTTP status \(response.status)")
         }
         return try JoinCoding.decode(response.body) as Answer
     }

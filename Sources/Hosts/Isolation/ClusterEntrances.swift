@@ -46,7 +46,7 @@ package struct ClusterEntrances {
     /// Opens the ports, and returns lines for the user. Call it inside the namespaces. Blocking.
     package func open() throws -> [String] {
         do { try openOwn(required) } catch {
-            throw CommandError(
+            throw HostError(
                 "\(error); choose other ports with flags such as --api-port and --store-port, or"
                     + " let `martlet start --name` choose")
         }
@@ -55,7 +55,7 @@ package struct ClusterEntrances {
             try HostProgram.output(
                 "nft", ["-f", "-"], input: Bytes(rules.joined(separator: "\n").utf8))
             do { try PublishedPort.open(published, to: node) } catch {
-                throw CommandError("--publish: \(error)")
+                throw HostError("--publish: \(error)")
             }
             lines.append("published: " + published.map(\.description).joined(separator: " "))
         }
@@ -83,7 +83,7 @@ package struct ClusterEntrances {
             }
         }
         if let taken = published.first(where: { ports.contains(where: $0.collides) }) {
-            throw CommandError("--publish has port \(taken.hostPort)")
+            throw HostError("--publish has port \(taken.hostPort)")
         }
         if !ports.isEmpty { try PublishedPort.open(ports, to: PublishedPort.loopback) }
     }

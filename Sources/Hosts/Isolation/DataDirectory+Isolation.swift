@@ -27,7 +27,7 @@ extension DataDirectory {
             throw Files.failure("cannot read", isolationMarkPath)
         }
         guard status.st_uid == geteuid() else {
-            throw CommandError(
+            throw HostError(
                 "the cluster in \(path) belongs to user \(status.st_uid); run this as that user"
             )
         }

@@ -65,7 +65,7 @@ package struct NamespaceKeeper {
         self.directory = directory
         let problems = IsolationNeeds().examine().compactMap(\.problem)
         guard problems.isEmpty else {
-            throw CommandError(problems.joined(separator: "\nerror: "))
+            throw HostError(problems.joined(separator: "\nerror: "))
         }
     }
 
@@ -95,7 +95,7 @@ package struct NamespaceKeeper {
         let code = child.wait()
         let last = code == 0 ? [] : try complaints().suffix(3)
         guard !last.isEmpty else { return code }
-        throw CommandError("the cluster's namespaces failed: " + last.joined(separator: "; "))
+        throw HostError("the cluster's namespaces failed: " + last.joined(separator: "; "))
     }
 
     /// If this throws, the child has ended.
@@ -113,7 +113,7 @@ package struct NamespaceKeeper {
             kill(child.pid, SIGKILL)
             child.wait()
             let last = try complaints().suffix(3).joined(separator: "; ")
-            throw CommandError(last.isEmpty ? "\(error)" : "\(error); its last words: \(last)")
+            throw HostError(last.isEmpty ? "\(error)" : "\(error); its last words: \(last)")
         }
     }
 

@@ -16,10 +16,10 @@ extension PublishedPort {
             "rootlessctl", ["--socket", socket, "add-ports"] + forwards)
         guard result.status != 0 else { return }
         if let low = result.errorText.firstMatch(of: /privileged port ([0-9]+)/)?.1 {
-            throw CommandError(
+            throw HostError(
                 "only root may listen on port \(low), until you run"
                     + " `sudo sysctl -w net.ipv4.ip_unprivileged_port_start=\(low)`")
         }
-        throw CommandError(String(result.errorText.trimmingPrefix("error: ")))
+        throw HostError(String(result.errorText.trimmingPrefix("error: ")))
     }
 }

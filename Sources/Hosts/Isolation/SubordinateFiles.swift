@@ -76,7 +76,7 @@ package enum SubordinateFiles {
         let count = unsafe read(ends[0], &line, 16)
         guard let pid = Int32(String(decoding: line.prefix(max(0, count - 1)), as: UTF8.self))
         else {
-            throw CommandError(
+            throw HostError(
                 IsolationNeeds().examine().compactMap(\.problem).first
                     ?? "cannot make a user namespace; `rootlesskit true` says why")
         }

@@ -9,7 +9,7 @@ package struct TiedProcess: Sendable {
 
     /// Both of its output streams are this process's standard output. Closes `fourthDescriptor`.
     package init(_ words: [String], variables: [String] = [], fourthDescriptor: Int32)
-        throws(CommandError)
+        throws(HostError)
     {
         defer { close(fourthDescriptor) }
         var launch = ChildLaunch(words)
@@ -31,7 +31,7 @@ package struct TiedProcess: Sendable {
         while !hasEnded, try !areMade() {
             guard MonotonicTime.now() < end else {
                 for target in [pid, -pid] { kill(target, SIGKILL) }
-                throw CommandError(
+                throw HostError(
                     "RootlessKit has not made the cluster's namespaces in \(seconds) seconds and"
                         + " was stopped; `rootlesskit --debug --net=slirp4netns true` shows why"
                 )

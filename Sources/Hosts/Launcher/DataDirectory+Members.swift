@@ -11,7 +11,7 @@ import Store
 
 extension StoredHost {
     /// The layout, with the removals that the store has told replicas of since it was written.
-    package func currentLayout() throws(CommandError) -> ClusterLayout {
+    package func currentLayout() throws(HostError) -> ClusterLayout {
         var layout: ClusterLayout = try layout
         for (index, replica) in layout.replicas.enumerated()
         where directory.folder(of: replica) == .removed {
@@ -30,7 +30,7 @@ extension DataDirectory {
     }
 
     /// Records that a node's objects are deleted, so that a later Node of that name is left alone.
-    func noteRemoval(of node: String) throws(CommandError) -> ClusterLayout {
+    func noteRemoval(of node: String) throws(HostError) -> ClusterLayout {
         if Files.exists(nodePath(node)) {
             try Files.save(nodePath(node) + "/removed", text: "", mode: 0o600)
         }
@@ -45,7 +45,7 @@ extension DataDirectory {
 
     /// Records which of a local cluster's replicas the store lists. Without an answer, the layout
     /// stays as it is. Blocking.
-    func learnMembers() throws(CommandError) {
+    func learnMembers() throws(HostError) {
         let hostFiles: StoredHost = load()
         let layout: ClusterLayout = try hostFiles.layout
         guard layout.replicas.count > 1, layout.externalStore == nil else { return }
@@ -63,6 +63,6 @@ extension DataDirectory {
         let learned: ClusterLayout = try updateLayout { $0.noteMembers(members) }
         guard learned != layout, !layout.isStoreOnly else { return }
         // The kubeconfig's current context may name a server that has left.
-        do { try listInKubeconfig([]) } catch { throw CommandError(wrapping: error) }
+        do { try listInKubeconfig([]) } catch { throw HostError(wrapping: error) }
     }
 }

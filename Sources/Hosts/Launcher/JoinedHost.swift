@@ -25,9 +25,9 @@ struct JoinedHost: PreparedHost, Sendable {
     /// The other servers report a conflict, as an alarm.
     var conflicts: [Obstacle] { [] }
 
-    static func requirePrivileges() throws(CommandError) {
+    static func requirePrivileges() throws(HostError) {
         guard NetworkSettings.hasHostAddress else {
-            throw CommandError("a cluster of several hosts needs root and the package iproute2")
+            throw HostError("a cluster of several hosts needs root and the package iproute2")
         }
     }
 
@@ -106,14 +106,14 @@ struct JoinedHost: PreparedHost, Sendable {
         try blockOn { await ServiceRestart(directory).endLeftovers() }
         do {
             _ = try isRestarting.get()
-        } catch let error as CommandError
-            where error.exitCode == FatalExit.foreignDirectory.rawValue
+        } catch let error as HostError
+            where error.kind == .foreignDirectory
             && directory.hasRemovedReplica
         {
             // The replica's own words do not say how to come back.
-            throw CommandError(
+            throw HostError(
                 "this server was removed from the cluster; \(host.identity.rejoinAdvice)",
-                exitCode: error.exitCode)
+                kind: error.kind)
         }
     }
 

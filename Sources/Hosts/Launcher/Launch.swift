@@ -30,7 +30,7 @@ package final class Launch {
     }
 
     /// Call it when the servers answer.
-    package func noteServing() throws(CommandError) {
+    package func noteServing() throws(HostError) {
         hasServed = true
         let layout: ClusterLayout = try wanted.directory.load().layout
         try wanted.directory.updateLayout { $0.isBootstrapped = true }
@@ -39,7 +39,7 @@ package final class Launch {
     }
 
     /// Call it when every process is ready.
-    package func noteReady() throws(CommandError) {
+    package func noteReady() throws(HostError) {
         hasBeenReady = true
         let layout: ClusterLayout = try wanted.directory.load().layout
         carryOut(.whenReady(wanted, layout))

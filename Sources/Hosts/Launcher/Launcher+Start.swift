@@ -58,7 +58,7 @@ extension Launcher {
             if let exit = ChildExit.reap(child.pid) {
                 try child.showOutput(with: show)
                 guard let code = exit.code else {
-                    throw CommandError("the supervisor was killed by signal \(exit.signal)")
+                    throw HostError("the supervisor was killed by signal \(exit.signal)")
                 }
                 return .failed(exitCode: max(1, code))
             }
@@ -68,7 +68,7 @@ extension Launcher {
                     let rest: String =
                         record.hasSavedFlags
                         ? "a step of its start has failed" : "its flags are not saved"
-                    throw CommandError(
+                    throw HostError(
                         "the cluster runs, but \(rest); remove the cause, and run the same command"
                             + " again")
                 }
@@ -77,7 +77,7 @@ extension Launcher {
             if let cause = patience.overdue(among: record?.obstacles ?? [unrecorded], now: .now()) {
                 guard cause.kind.endsCluster else { throw Self.notReady(cause) }
                 child.stop()
-                throw CommandError(cause.text)
+                throw HostError(cause.text)
             }
             usleep(20_000)
         }
@@ -86,7 +86,7 @@ extension Launcher {
     /// False if the supervisor ends before the cluster is ready.
     private func converge(_ running: RunningSupervisor) throws -> Bool {
         guard Files.exists(directory.lockPath) else {
-            throw CommandError(
+            throw HostError(
                 "\(alreadyRunning), but its folder is gone; run `martlet stop` first")
         }
         var record: RunRecord? = try self.record(of: running.pid)
@@ -133,7 +133,7 @@ extension Launcher {
             wanted: specification, record: record, stored: stored, checksums: checksums)
         {
         case .needsRestart(let names):
-            throw CommandError(
+            throw HostError(
                 "\(alreadyRunning), and a change of \(Self.list(names)) needs a restart; run"
                     + " `martlet stop` first")
         case .apply(let names):
@@ -171,7 +171,7 @@ extension Launcher {
         record.conclude(wanted, failures: failures)
         try directory.save(record)
         guard failures.isEmpty else {
-            throw CommandError(failures.map(\.description).joined(separator: "; "))
+            throw HostError(failures.map(\.description).joined(separator: "; "))
         }
     }
 
@@ -192,8 +192,8 @@ extension Launcher {
         return found?.holder == holder ? found : nil
     }
 
-    private static func notReady(_ cause: Obstacle) -> CommandError {
-        CommandError("the cluster runs, but is not ready: \(cause.text); `martlet stop` stops it")
+    private static func notReady(_ cause: Obstacle) -> HostError {
+        HostError("the cluster runs, but is not ready: \(cause.text); `martlet stop` stops it")
     }
 
     private static func list(_ flags: [String]) -> String {

@@ -113,7 +113,7 @@ package struct Launcher: Sendable {
             program: try executablePath(), dataDirectory: directory.path,
             children: try children(of: host),
             whenServing: launch.noteServing,
-            whenReady: { () throws(CommandError) in
+            whenReady: { () throws(HostError) in
                 try launch.noteReady()
                 if let manifests { applying = Task { await manifests.run() } }
             },

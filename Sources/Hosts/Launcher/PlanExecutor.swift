@@ -91,7 +91,7 @@ struct PlanExecutor {
         if let old: JSON = try await api.call("GET", path + "/" + name) {
             let controller: String = NetworkingV1.IngressClass(old).spec.controller
             if controller == NamespaceObjects.controllerName { return }
-            throw CommandError("it belongs to \(controller); delete it, and start again")
+            throw HostError("it belongs to \(controller); delete it, and start again")
         }
         var new = NetworkingV1.IngressClass([
             "apiVersion": "networking.k8s.io/v1", "kind": "IngressClass",

@@ -11,10 +11,10 @@ extension RuntimeSettings {
             return
         }
         guard kind == .containerd || kind == .cri else {
-            throw CommandError("image-credential-provider-config needs --runtime containerd or cri")
+            throw HostError("image-credential-provider-config needs --runtime containerd or cri")
         }
         do { _ = try CredentialProvider.read(path, programs: programs) } catch {
-            throw CommandError("image-credential-provider-config: \(error)")
+            throw HostError("image-credential-provider-config: \(error)")
         }
     }
 }

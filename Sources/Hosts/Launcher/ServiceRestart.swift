@@ -28,7 +28,7 @@ package struct ServiceRestart: Sendable {
     package var hasPredecessor: Bool { Files.exists(serving) }
 
     /// Makes this process the one that the next network process relieves, until it exits.
-    package func announce() throws(CommandError) { _ = try DirectoryLock(path: serving) }
+    package func announce() throws(HostError) { _ = try DirectoryLock(path: serving) }
 
     /// Returns when this process is relieved or `isWanted` turns false. If the service has not come
     /// back in time, or the program is uninstalled, it also ends containerd.

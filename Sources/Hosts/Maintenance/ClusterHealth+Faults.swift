@@ -24,7 +24,7 @@ extension ClusterHealth {
             var next = ""
             repeat {
                 guard let page = try await client.call("GET", "\(path)?limit=500&continue=\(next)")
-                else { throw CommandError("the API does not serve \(path)") }
+                else { throw HostError("the API does not serve \(path)") }
                 for item in page["items"]?.elements ?? [] {
                     _ = visit(Object(kind: kind, json: item))
                 }

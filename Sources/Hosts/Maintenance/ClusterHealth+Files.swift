@@ -9,7 +9,7 @@ extension ClusterHealth {
     func unreadableFiles() -> [String] {
         var problems: [String] = []
         func attempt(_ read: () throws -> Void) {
-            do { try read() } catch { problems.append(CommandError(wrapping: error).message) }
+            do { try read() } catch { problems.append(HostError(wrapping: error).message) }
         }
         attempt { try hostFiles.requireReadableState() }
         attempt { _ = try BackupListing.saved(directory) }

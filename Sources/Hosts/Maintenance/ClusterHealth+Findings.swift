@@ -9,14 +9,14 @@ import Supervisor
 extension ClusterHealth {
     /// How many findings `martlet why` has for the whole cluster, or why that is not known. Nil
     /// where no Kubernetes API runs.
-    package func findingCount() async -> Result<Int, CommandError>? {
+    package func findingCount() async -> Result<Int, HostError>? {
         guard !layout.isStoreOnly, RunningSupervisor(lockPath: directory.lockPath) != nil else {
             return nil
         }
         do {
             let host = try hostFiles.joined
             guard host?.identity.role != .agent, host?.isWitness != true else {
-                throw CommandError("only a server's keys may read them")
+                throw HostError("only a server's keys may read them")
             }
             let answer: JSON? = try await unlessServerStalls {
                 let client = try await AdminClient(hostFiles, user: "kubernetes-admin")
@@ -26,11 +26,11 @@ extension ClusterHealth {
                 }
             }
             guard let count = answer?["count"]?.intValue else {
-                throw CommandError("the server's release has no findings")
+                throw HostError("the server's release has no findings")
             }
             return .success(Int(count))
         } catch {
-            return .failure(CommandError(wrapping: error))
+            return .failure(HostError(wrapping: error))
         }
     }
 }

@@ -27,7 +27,7 @@ extension ClusterHealth {
                     hostFiles: hostFiles, kubernetes: KubernetesOptions(), link: nil
                 ).check(readsNodes: hasServer, ingressPorts: report.ingressPorts)
             } catch {
-                problems.append(CommandError(wrapping: error).message)
+                problems.append(HostError(wrapping: error).message)
             }
         }
         return [Check("network", problems, else: note)].compactMap { $0 }

@@ -27,7 +27,7 @@ extension ClusterHealth {
         }
         defer { watching.cancel() }
         do { return try await abandonable(when: isStalled, ask) } catch {
-            throw isStalled.value ? CommandError("no answer, and a server is stalled") : error
+            throw isStalled.value ? HostError("no answer, and a server is stalled") : error
         }
     }
 

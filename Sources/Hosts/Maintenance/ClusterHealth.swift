@@ -102,7 +102,7 @@ package struct ClusterHealth: Sendable {
         } catch {
             let skipped = ClusterFaults.Area.allCases.map(\.rawValue).joined(separator: ", ")
             let detail: String =
-                "\(CommandError(wrapping: error).message); not checked: \(skipped), releases"
+                "\(HostError(wrapping: error).message); not checked: \(skipped), releases"
             checks.append(Check(name: "nodes", isHealthy: false, detail: detail))
         }
         if checks[0].isHealthy {
@@ -137,12 +137,12 @@ package struct ClusterHealth: Sendable {
     private func check(_ name: String, _ body: () async throws -> String) async -> Check {
         do { return Check(name: name, isHealthy: true, detail: try await body()) } catch {
             return Check(
-                name: name, isHealthy: false, detail: CommandError(wrapping: error).message)
+                name: name, isHealthy: false, detail: HostError(wrapping: error).message)
         }
     }
 
-    func require(none problems: [String]) throws(CommandError) {
-        if !problems.isEmpty { throw CommandError(Check.detail(problems)) }
+    func require(none problems: [String]) throws(HostError) {
+        if !problems.isEmpty { throw HostError(Check.detail(problems)) }
     }
 
     /// Asks each member from here, and adds what the members say of each other.
@@ -223,7 +223,7 @@ package struct ClusterHealth: Sendable {
             .split(separator: "\n").filter { line in
                 !line.hasPrefix("[+]") && causes.insert(line.drop { $0 != " " }).inserted
             }
-        throw CommandError("not ready: " + lines.joined(separator: "; "))
+        throw HostError("not ready: " + lines.joined(separator: "; "))
     }
 
     /// An agent cannot list events, so only the time that a pod has waited counts.
@@ -261,7 +261,7 @@ package struct ClusterHealth: Sendable {
             try await KnownServers(hostFiles).requireKnownAuthority(try directory.apiTrust())
             throw error
         }
-        guard let found else { throw CommandError("\(name) is not registered") }
+        guard let found else { throw HostError("\(name) is not registered") }
         let node = try Object.decode(found, as: .node)
         var view = DiagnosisView(now: .now())
         view.insert(node)

@@ -81,7 +81,7 @@ package struct SupportBundle {
         let result: HostProgram.Result = try HostProgram.runBlocking(
             "tar", ["-czf", scratch + "/bundle", "-C", scratch, "martlet-support"],
             within: .seconds(600))
-        guard result.status == 0 else { throw CommandError(result.errorText) }
+        guard result.status == 0 else { throw HostError(result.errorText) }
         Files.setMode(scratch + "/bundle", 0o600)
         try Files.rename(scratch + "/bundle", to: path)
     }

@@ -24,7 +24,7 @@ package struct ManifestFolder: Sendable {
     package init(_ folder: String, directory: DataDirectory) throws {
         let path: String = DataDirectory(folder).path
         guard try Files.isDirectory(path) || KnownFolder(readFrom: directory)?.root == path else {
-            throw CommandError("--manifests \(folder) is not a directory")
+            throw HostError("--manifests \(folder) is not a directory")
         }
         self.folder = path
         self.directory = directory

@@ -24,7 +24,7 @@ struct ManifestInventories {
             "GET", "\(Self.collection)?labelSelector=\(Self.label)")
         // Untyped: a view does not tell an empty list from none.
         guard let items: [JSON] = list?["items"]?.arrayValue else {
-            throw CommandError("cannot list the ConfigMaps with the label \(Self.label)")
+            throw HostError("cannot list the ConfigMaps with the label \(Self.label)")
         }
 
         let name: String = "\(Self.manager)-\(server)"
@@ -32,7 +32,7 @@ struct ManifestInventories {
         var mine: (listed: [ManifestTarget], leaving: Set<String>) = ([], [])
         for item in items.map({ CoreV1.ConfigMap($0) }) {
             guard item.data["format"] == "1", let owner = item.metadata.name.ifPresent else {
-                throw CommandError("a ConfigMap with the label \(Self.label) has an unknown format")
+                throw HostError("a ConfigMap with the label \(Self.label) has an unknown format")
             }
             func targets(_ key: String) -> [ManifestTarget] {
                 (item.data[key] ?? "").split(separator: "\n")

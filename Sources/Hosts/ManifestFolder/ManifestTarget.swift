@@ -16,7 +16,7 @@ struct ManifestTarget: Sendable, Hashable {
             $0.kind == manifest.kind.ifPresent && $0.name.ifPresent?.contains("/") == false
         }
         guard let served else {
-            throw CommandError(
+            throw HostError(
                 "the kind \"\(manifest.kind)\" is not served in \(manifest.apiVersion)")
         }
         var parts: [String] = [served.name, manifest.metadata.name]
@@ -57,7 +57,7 @@ struct ManifestTarget: Sendable, Hashable {
 
     private static func joined(_ parts: [String], _ field: String) throws -> String {
         guard !parts.contains(where: { ["", ".", ".."].contains($0) || $0.utf8.contains(0x2f) })
-        else { throw CommandError("\(field) is missing or invalid") }
+        else { throw HostError("\(field) is missing or invalid") }
         return parts.map { "/" + PercentCoding.encode($0) }.joined()
     }
 }

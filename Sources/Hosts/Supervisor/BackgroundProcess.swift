@@ -9,7 +9,7 @@ package struct BackgroundProcess {
     private var shownBytes: Int = 0
 
     /// Starts it with an empty log. While this process lives, a signal to stop it goes to that one.
-    package init(_ arguments: [String], variables: [String], logPath: String) throws(CommandError) {
+    package init(_ arguments: [String], variables: [String], logPath: String) throws(HostError) {
         try Files.save(logPath, [], mode: 0o600)
         let program: String = try executablePath()
         guard unsafe access(program, X_OK) == 0 else {
@@ -32,7 +32,7 @@ package struct BackgroundProcess {
     /// Shows the new whole lines, up to an offset in the log. Errors go to standard error.
     package mutating func showOutput(
         upTo offset: Int? = nil, with show: (String) -> Void
-    ) throws(CommandError) {
+    ) throws(HostError) {
         let new = try Files.load(logPath).prefix(max(0, offset ?? .max)).dropFirst(shownBytes)
         for bytes in new.split(separator: 0x0a, omittingEmptySubsequences: false).dropLast() {
             let line = String(decoding: bytes, as: UTF8.self)

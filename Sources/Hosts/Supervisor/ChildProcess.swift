@@ -87,11 +87,11 @@ package struct ChildProcess {
     }
 
     /// Forks and executes `program`; the caller has no other threads.
-    mutating func start(program: String) throws(CommandError) {
+    mutating func start(program: String) throws(HostError) {
         var ends: [Int32] = [-1, -1]
         let type = Int32(SOCK_STREAM.rawValue) | Int32(SOCK_CLOEXEC.rawValue)
         guard unsafe socketpair(AF_UNIX, type, 0, &ends) == 0 else {
-            throw CommandError("cannot make a socket pair: \(errnoText(errno))")
+            throw HostError("cannot make a socket pair: \(errnoText(errno))")
         }
         defer { close(ends[1]) }
         // The folder may have been removed since: its replica comes back as one that lost it.

@@ -2,7 +2,7 @@ import Glibc
 package import Host
 
 /// Makes this process run another command, whose first word is a program's path.
-package func replaceProcess(with words: [String]) throws(CommandError) -> Never {
+package func replaceProcess(with words: [String]) throws(HostError) -> Never {
     // This thread may block signals, and the program would inherit that.
     var none = sigset_t()
     unsafe sigemptyset(&none)

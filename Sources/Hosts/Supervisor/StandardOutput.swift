@@ -24,10 +24,10 @@ package enum StandardOutput {
     }
 
     /// Throws if some output was lost. A reader that has had enough, as `head` has, is no loss.
-    package static func finish() throws(CommandError) {
+    package static func finish() throws(HostError) {
         let code: Int32? = fflush(nil) == 0 ? failure.withLock { $0 } : errno
         guard let code, code != EPIPE else { return }
-        throw CommandError("cannot write the output: \(errnoText(code))")
+        throw HostError("cannot write the output: \(errnoText(code))")
     }
 }
 

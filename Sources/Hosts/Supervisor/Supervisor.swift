@@ -20,7 +20,7 @@ package struct Supervisor {
     /// How long it waits.
     private static let leavingMilliseconds: UInt64 = 75_000
     /// The failure to exit with when the agent has left, or at this time.
-    private var parting: (error: CommandError, until: MonotonicTime)?
+    private var parting: (error: HostError, until: MonotonicTime)?
     /// Whether SIGHUP announces a restart. The agents and the network process are then not
     /// signalled: they see their supervisor go, and leave running what the pods need.
     package var restartsOnHangup: Bool = false
@@ -39,10 +39,10 @@ package struct Supervisor {
     private let signals: Int32
     private let sheet: StallSheet = StallSheet()
     /// Called once, when every server is ready for the first time.
-    private let whenServing: () throws(CommandError) -> Void
+    private let whenServing: () throws(HostError) -> Void
     private var hasServed = false
     /// Called once, when every child is ready for the first time.
-    private let whenReady: () throws(CommandError) -> Void
+    private let whenReady: () throws(HostError) -> Void
     private var hasBeenReady = false
     /// Told again and again what keeps the host from being ready, for as long as it runs.
     package var reportObstacles: ([Obstacle]) -> Void = { _ in }
@@ -58,9 +58,9 @@ package struct Supervisor {
 
     package init(
         program: String, dataDirectory: String, children: [ChildProcess],
-        whenServing: @escaping () throws(CommandError) -> Void,
-        whenReady: @escaping () throws(CommandError) -> Void, upkeep: @escaping () -> Void
-    ) throws(CommandError) {
+        whenServing: @escaping () throws(HostError) -> Void,
+        whenReady: @escaping () throws(HostError) -> Void, upkeep: @escaping () -> Void
+    ) throws(HostError) {
         self.program = program
         self.dataDirectory = dataDirectory
         self.children = children
@@ -69,13 +69,13 @@ package struct Supervisor {
         self.upkeep = upkeep
         signals = martlet_signal_descriptor(true)
         guard signals >= 0 else {
-            throw CommandError("cannot watch signals: \(errnoText(errno))")
+            throw HostError("cannot watch signals: \(errnoText(errno))")
         }
         _ = fcntl(signals, F_SETFL, O_NONBLOCK)
     }
 
     /// Returns after a signal, when every child has ended.
-    package mutating func run() throws(CommandError) {
+    package mutating func run() throws(HostError) {
         sheet.write([], now: nil)
         do {
             for index in children.indices { try children[index].start(program: program) }
@@ -89,7 +89,7 @@ package struct Supervisor {
     }
 
     /// Waits for one thing to happen and deals with it; true when it was a signal to stop.
-    private mutating func step() throws(CommandError) -> Bool {
+    private mutating func step() throws(HostError) -> Bool {
         rotateLogs(until: .now().advanced(milliseconds: UInt64(millisecondsToNextStart())))
         upkeep()
         let received: [Int32] = takeSignals().filter { $0 != SIGCHLD }
@@ -159,7 +159,7 @@ package struct Supervisor {
 
     /// Starts a child again. What stands in the way, a full disk say, may pass: so it is tried on.
     private mutating func start(_ index: Int) {
-        do throws(CommandError) {
+        do throws(HostError) {
             try children[index].start(program: program)
         } catch {
             let text: String = "\(children[index].name): \(error.message)"
@@ -171,7 +171,7 @@ package struct Supervisor {
         }
     }
 
-    private mutating func noteReadiness() throws(CommandError) {
+    private mutating func noteReadiness() throws(HostError) {
         let hasReadyServer = children.contains {
             $0.isServer && $0.isReady && $0.standing != .empty
         }
@@ -216,7 +216,7 @@ package struct Supervisor {
         say(text)
     }
 
-    private mutating func childDied(_ index: Int, _ exit: ChildExit) throws(CommandError) {
+    private mutating func childDied(_ index: Int, _ exit: ChildExit) throws(HostError) {
         // Its last words may have come after the others were heard.
         if children[index].link >= 0 { hear(index) }
         children[index].closeLink()
@@ -242,8 +242,8 @@ package struct Supervisor {
         case .leaveDead(let final):
             children[index].state = .final(final)
             if needsEveryChild, !hasBeenReady || final == .foreignDirectory {
-                let error = CommandError(
-                    children[index].lastWords ?? what, exitCode: final.rawValue)
+                let error = HostError(
+                    children[index].lastWords ?? what, kind: .init(final))
                 guard children[index].isServer, isAgentLeaving() else { throw error }
                 parting = (error, now.advanced(milliseconds: Self.leavingMilliseconds))
                 return
@@ -252,12 +252,13 @@ package struct Supervisor {
             // Whoever runs the supervisor must see that this host has no replica left.
             let replicas: [ChildProcess] = children.filter(\.isServer)
             if children[index].isServer, replicas.allSatisfy(\.hasStoppedForGood) {
-                throw CommandError(
-                    "every replica has stopped for good; \(what)", exitCode: final.rawValue)
+                throw HostError(
+                    "every replica has stopped for good; \(what)", kind: .init(final))
             }
         }
         guard children.contains(where: { !$0.hasStoppedForGood && $0.role != .network }) else {
-            throw CommandError("every process has stopped for good", exitCode: exit.code ?? 1)
+            throw HostError(
+                "every process has stopped for good", kind: .childExited(status: exit.code ?? 1))
         }
     }
 

@@ -30,16 +30,16 @@ package struct EtcdMember: Sendable {
     }
 
     /// The layout that is in the folder, with this start's addresses, or that of the flags.
-    func layout() throws(CommandError) -> ClusterLayout {
+    func layout() throws(HostError) -> ClusterLayout {
         // With its parents, as etcd does.
         do { try Files.makeDirectories(directory.path) } catch {
-            throw CommandError(wrapping: error)
+            throw HostError(wrapping: error)
         }
         var layout: ClusterLayout
         if directory.hasLayout {
             layout = try directory.load().layout
             guard layout.replicas.contains(where: { $0.name == options.name }) else {
-                throw CommandError(
+                throw HostError(
                     "\(directory.path) holds members"
                         + " \(layout.replicas.map(\.name).joined(separator: ", ")), and not"
                         + " \(options.name): give its --name, or --replica N for a cluster of"
@@ -58,9 +58,9 @@ package struct EtcdMember: Sendable {
     }
 
     /// This member's place in a layout.
-    package func own(in layout: ClusterLayout) throws(CommandError) -> ClusterLayout.Replica {
+    package func own(in layout: ClusterLayout) throws(HostError) -> ClusterLayout.Replica {
         guard let own = layout.replicas.first(where: { $0.name == options.name }) else {
-            throw CommandError("\(options.name) is not in \(directory.layoutPath)")
+            throw HostError("\(options.name) is not in \(directory.layoutPath)")
         }
         return own
     }
@@ -114,7 +114,7 @@ package struct EtcdMember: Sendable {
         return server
     }
 
-    func tokens() throws(CommandError) -> TokenTable {
+    func tokens() throws(HostError) -> TokenTable {
         switch options.tokens {
         case .simple(let lifeSeconds): return TokenTable(lifeSeconds: lifeSeconds)
         case .jwt(let jwt):
@@ -130,7 +130,7 @@ package struct EtcdMember: Sendable {
                         publicPEM: try text(jwt.publicKeyFile), binarySecret: isText ? nil : bytes,
                         lifeSeconds: jwt.lifeSeconds))
             } catch {
-                throw CommandError("\(flags.source("auth-token")): \(error)")
+                throw HostError("\(flags.source("auth-token")): \(error)")
             }
         }
     }
@@ -146,7 +146,7 @@ package struct EtcdMember: Sendable {
     func clientTLS() throws -> TLSServerOptions {
         let authority = path("trusted-ca-file")
         if authority == nil, try flags.isOn("client-cert-auth") {
-            throw CommandError("--client-cert-auth needs --trusted-ca-file")
+            throw HostError("--client-cert-auth needs --trusted-ca-file")
         }
         var tls = TLSServerOptions(
             certificate: try certificate("cert-file", "key-file"),
@@ -180,12 +180,12 @@ package struct EtcdMember: Sendable {
 
     private func certificate(
         _ certificate: String, _ key: String
-    ) throws(CommandError) -> TLSCertificate {
+    ) throws(HostError) -> TLSCertificate {
         try CertificateFiles.shown(certificate: try needed(certificate), key: try needed(key))
     }
 
-    private func needed(_ flag: String) throws(CommandError) -> String {
-        guard let path = path(flag) else { throw CommandError("https needs --\(flag)") }
+    private func needed(_ flag: String) throws(HostError) -> String {
+        guard let path = path(flag) else { throw HostError("https needs --\(flag)") }
         return path
     }
 

@@ -15,18 +15,18 @@ package struct DatabaseStatus {
 
     /// Checks the whole file; nil for another kind of file. The error has exit code 1 for damage,
     /// and 2 for what cannot be read.
-    package static func read(_ path: String) throws(CommandError) -> DatabaseStatus? {
+    package static func read(_ path: String) throws(HostError) -> DatabaseStatus? {
         guard let place = try? Place(path), place.kind == .etcdDatabase else { return nil }
         defer { withExtendedLifetime(place) {} }
         do { try EtcdFile.requireStopped(path) } catch {
-            throw CommandError("no snapshot can be read: \(error)", exitCode: 2)
+            throw HostError("no snapshot can be read: \(error)", kind: .unreadableInput)
         }
         do {
             return try DatabaseStatus(EtcdFile(place.file))
         } catch let error as TemporaryFolder.Unusable {
-            throw CommandError("no snapshot can be read: \(error)", exitCode: 2)
+            throw HostError("no snapshot can be read: \(error)", kind: .unreadableInput)
         } catch {
-            throw CommandError("the snapshot is damaged: \(place.text(of: error))", exitCode: 1)
+            throw HostError("the snapshot is damaged: \(place.text(of: error))")
         }
     }
 

@@ -37,7 +37,7 @@ package struct AbandonedPods: Sendable {
                 problems.append("the pods of \(node) may still be running: \(error)")
             }
         }
-        guard problems.isEmpty else { throw CommandError(problems.joined(separator: "; ")) }
+        guard problems.isEmpty else { throw HostError(problems.joined(separator: "; ")) }
     }
 
     /// The layout is not asked, because it may have lost a node since that node's agent ran.

@@ -270,7 +270,7 @@ package struct AgentProcess {
     /// A node of `martlet up`, which has a `podRange`, takes a free port on its own address and
     /// serves only this host and that range.
     private func kubeletPort(_ settings: NodeSettings, _ host: RuntimeHost, podRange: IPNetwork?)
-        throws(CommandError) -> KubeletPort?
+        throws(HostError) -> KubeletPort?
     {
         guard settings.port != 0 else { return nil }
         var own: TLSCertificate?
@@ -310,7 +310,7 @@ package struct AgentProcess {
         } while await Pulse.deadlines.nextBeat(ofMilliseconds: LogRotation.intervalMilliseconds)
     }
 
-    private func clientTLS() throws(CommandError) -> TLSClientOptions {
+    private func clientTLS() throws(HostError) -> TLSClientOptions {
         var tls: TLSClientOptions = try directory.nodeTLS(directory.isJoinedHost ? "node" : node)
         tls.isFromNode = true
         return tls

@@ -41,7 +41,7 @@ package struct ClusterImages: Sendable {
                 // If this fails as well, the next import deletes the blobs.
                 try? await library.keep(former)
                 await followLibrary()
-                throw CommandError("cannot import \(file): \(error)")
+                throw HostError("cannot import \(file): \(error)")
             }
             await followLibrary()
             try await LocalImages.forEachStore(in: hostFiles) { nodes, _ in
@@ -86,7 +86,7 @@ package struct ClusterImages: Sendable {
                 isFound = true
                 say("\(nodes): removed \(name)")
             }
-            guard isFound else { throw CommandError("no node has the image \(name)") }
+            guard isFound else { throw HostError("no node has the image \(name)") }
             try await library.keep(kept)
             await followLibrary()
             removed = former.filter { !kept.contains($0) }.map(\.name)

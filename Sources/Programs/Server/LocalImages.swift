@@ -18,8 +18,8 @@ package enum LocalImages {
         }
     }
 
-    static func failure(_ error: any Error, at nodes: String) -> CommandError {
-        CommandError("\(nodes): \((error as? RuntimeError)?.message ?? "\(error)")")
+    static func failure(_ error: any Error, at nodes: String) -> HostError {
+        HostError("\(nodes): \((error as? RuntimeError)?.message ?? "\(error)")")
     }
 
     static func stores(in hostFiles: StoredHost) throws -> [(String, ImageStore)] {
@@ -27,12 +27,12 @@ package enum LocalImages {
         let layout: ClusterLayout = try hostFiles.layout
         let settings: RuntimeSettings = try hostFiles.runtime
         let group: any EventLoopGroup = MultiThreadedEventLoopGroup.singleton
-        guard !layout.nodes.isEmpty else { throw CommandError("the cluster has no nodes") }
+        guard !layout.nodes.isEmpty else { throw HostError("the cluster has no nodes") }
         switch settings.kind {
         case .process:
-            throw CommandError(
+            throw HostError(
                 "the process runtime has no images; start the cluster with --runtime containerd")
-        case .simulated: throw CommandError("the simulated runtime has no images")
+        case .simulated: throw HostError("the simulated runtime has no images")
         case .cri:
             let store = ImageStore(socketPath: settings.socketPath, group: group)
             return [(layout.nodes.joined(separator: ","), store)]
@@ -42,7 +42,7 @@ package enum LocalImages {
                     nodeDirectory: directory.nodePath(node),
                     clusterID: try RuntimeIdentity.of(node, in: directory, layout), group: group)
                 guard let store else {
-                    throw CommandError(
+                    throw HostError(
                         "the containerd of \(node) is not running; see `martlet status`")
                 }
                 return (node, store)

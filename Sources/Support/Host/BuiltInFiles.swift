@@ -34,11 +34,11 @@ package enum BuiltInFiles {
 
     /// A path at which children can execute a built-in program for as long as this process lives;
     /// nil if there is none. Each call makes a copy in memory, so no disk has to be writable.
-    package static func executable(_ name: String) throws(CommandError) -> String? {
+    package static func executable(_ name: String) throws(HostError) -> String? {
         guard let bytes: Bytes = read(name) else { return nil }
         let descriptor: Int32 = unsafe martlet_sealed_file(name, bytes, bytes.count)
         guard descriptor >= 0 else {
-            throw CommandError("cannot unpack \(name) into memory: \(errnoText(-descriptor))")
+            throw HostError("cannot unpack \(name) into memory: \(errnoText(-descriptor))")
         }
         return "/proc/\(getpid())/fd/\(descriptor)"
     }

@@ -58,7 +58,7 @@ package struct ChildLaunch {
     }
 
     /// As `start(output:)`, but appends to a file, which it makes if necessary.
-    package func start(logPath: String) throws(CommandError) -> Int32 {
+    package func start(logPath: String) throws(HostError) -> Int32 {
         let log = unsafe open(logPath, O_WRONLY | O_CREAT | O_APPEND | O_CLOEXEC, 0o600)
         guard log >= 0 else { throw Files.failure("cannot open log", logPath) }
         defer { close(log) }

@@ -6,13 +6,13 @@ package struct DirectoryLock: Sendable {
     private let descriptor: Int32
 
     /// Takes the lock at once, or throws an error that names the likely holder.
-    package init(path: String, holder: String = "martlet up") throws(CommandError) {
+    package init(path: String, holder: String = "martlet up") throws(HostError) {
         let taken: DirectoryLock?
         do { taken = try DirectoryLock(path: path, waitingMilliseconds: 0) } catch {
             throw Files.failure("cannot open", path, code: error.code)
         }
         guard let taken else {
-            throw CommandError("another `\(holder)` runs on this directory: \(path) is locked")
+            throw HostError("another `\(holder)` runs on this directory: \(path) is locked")
         }
         self = taken
     }

@@ -33,9 +33,9 @@ package enum HostProgram {
     }
 
     /// As `find`, but a missing program is an error.
-    package static func require(_ name: String) throws(CommandError) -> String {
+    package static func require(_ name: String) throws(HostError) -> String {
         guard let path: String = find(name) else {
-            throw CommandError("the program \(name) is not installed")
+            throw HostError("the program \(name) is not installed")
         }
         return path
     }
@@ -68,7 +68,7 @@ package enum HostProgram {
     package static func runBlocking(
         _ program: String, _ arguments: [String], on descriptor: Int32,
         within deadline: Duration = shortDeadline
-    ) throws(CommandError) -> Int32 {
+    ) throws(HostError) -> Int32 {
         let streams: [Int32] = [descriptor, descriptor, descriptor]
         return try ProgramRun(program, arguments, streams: streams, within: deadline).wait()
     }
@@ -85,7 +85,7 @@ package enum HostProgram {
         let last: String = result.errorText.split(separator: "\n")
             .filter { line in noise.map { line.contains($0) } != true }
             .suffix(3).map { $0.trimmingPrefix("\(name): ") }.joined(separator: "; ")
-        throw CommandError(
+        throw HostError(
             "\(name): " + (last.isEmpty ? "exit code \(result.status)" : last.prefix(900)))
     }
 }

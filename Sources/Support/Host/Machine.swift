@@ -1,7 +1,7 @@
 import Glibc
 
 /// Where this program's file is.
-package func executablePath() throws(CommandError) -> String {
+package func executablePath() throws(HostError) -> String {
     var buffer = [CChar](repeating: 0, count: 4096)
     let count = unsafe readlink("/proc/self/exe", &buffer, buffer.count)
     guard count > 0 else { throw Files.failure("cannot resolve", "/proc/self/exe") }

@@ -54,7 +54,7 @@ import Synchronization
     /// As `start`, but throws if no thread can be started.
     static func attempt(
         _ name: String, _ urgency: Urgency = .first, _ body: @escaping @Sendable () -> Void
-    ) throws(CommandError) -> OSThread {
+    ) throws(HostError) -> OSThread {
         var handle = pthread_t()
         let start = unsafe Unmanaged.passRetained(Start(name, urgency, body))
         let result = unsafe pthread_create(
@@ -69,7 +69,7 @@ import Synchronization
             }, start.toOpaque())
         guard result == 0 else {
             unsafe start.release()
-            throw CommandError("cannot start a thread: \(errnoText(result))")
+            throw HostError("cannot start a thread: \(errnoText(result))")
         }
         return OSThread(handle)
     }

@@ -107,6 +107,6 @@ package final class ProgramPipe: Sendable {
     private func requireInterruptedCall() throws {
         if errno == EINTR { return }
         throw errno == EAGAIN
-            ? CommandError("\(name) does not answer") : Files.failure("cannot talk to", name)
+            ? HostError("\(name) does not answer") : Files.failure("cannot talk to", name)
     }
 }

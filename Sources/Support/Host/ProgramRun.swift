@@ -9,7 +9,7 @@ import SystemPackage
 /// The run's task has a queue of its own, and reports the end before the library returns. The
 /// library needs the cooperative pool for that, which a caller of `wait` may be holding up.
 final class ProgramRun: TaskExecutor {
-    typealias End = Result<Int32, CommandError>
+    typealias End = Result<Int32, HostError>
 
     private struct State {
         /// Set only while the process cannot have been reaped, so that it is safe to kill.
@@ -30,18 +30,18 @@ final class ProgramRun: TaskExecutor {
     private let state: Locked<State> = Locked(State())
 
     init(_ program: String, _ arguments: [String], streams: [Int32], within deadline: Duration)
-        throws(CommandError)
+        throws(HostError)
     {
         let path: String = try HostProgram.require(program)
         guard !([path] + arguments).contains(where: { $0.utf8.contains(0) }) else {
-            throw CommandError("cannot run \(program): an argument contains a NUL byte")
+            throw HostError("cannot run \(program): an argument contains a NUL byte")
         }
         // Copies, because a start that is stuck may outlast the caller's descriptors.
         let copies: [Int32] = streams.map { fcntl($0, F_DUPFD_CLOEXEC, 3) }
         guard !copies.contains(-1) else {
             let cause: String = errnoText(errno)
             for copy in copies where copy >= 0 { close(copy) }
-            throw CommandError("cannot run \(program): \(cause)")
+            throw HostError("cannot run \(program): \(cause)")
         }
         name = program
         configuration = Configuration(
@@ -93,7 +93,7 @@ final class ProgramRun: TaskExecutor {
     }
 
     /// Starts the program, and blocks until it has a status.
-    func wait() throws(CommandError) -> Int32 {
+    func wait() throws(HostError) -> Int32 {
         let end: Locked<End> = Locked(.success(0))
         let hasEnded = DispatchSemaphore(value: 0)
         start { result in
@@ -129,7 +129,7 @@ final class ProgramRun: TaskExecutor {
             closeStreams()
             let code: Int32? = (error as? SubprocessError)?.underlyingError?.rawValue
             let cause: String = code.map { errnoText($0) } ?? "\(error)"
-            finish(.failure(CommandError("cannot run \(name): \(cause)")))
+            finish(.failure(HostError("cannot run \(name): \(cause)")))
         }
     }
 
@@ -150,7 +150,7 @@ final class ProgramRun: TaskExecutor {
         }
         guard !isLate else { return .failure(lateness) }
         guard code == 0 else {
-            return .failure(CommandError("cannot wait for \(name): \(errnoText(code))"))
+            return .failure(HostError("cannot wait for \(name): \(errnoText(code))"))
         }
         let status: Int32 = unsafe info._sifields._sigchld.si_status
         return .success(unsafe info.si_code == CLD_EXITED ? status : 128 + status)
@@ -166,11 +166,11 @@ final class ProgramRun: TaskExecutor {
         if wasLate { finish(.failure(lateness)) }
     }
 
-    private var lateness: CommandError {
+    private var lateness: HostError {
         let milliseconds: Int64 = deadline.wholeMilliseconds
         let time: String =
             milliseconds % 1_000 == 0 ? "\(milliseconds / 1_000) s" : "\(milliseconds) ms"
-        return CommandError("\(name) did not finish within \(time) and was killed")
+        return HostError("\(name) did not finish within \(time) and was killed")
     }
 
     private func finish(_ end: End) { state.withLock { $0.done.take() }?(end) }

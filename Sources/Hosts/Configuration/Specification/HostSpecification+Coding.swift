@@ -1,7 +1,7 @@
 package import Basics
 import HostFiles
 
-import struct Host.CommandError
+import struct Host.HostError
 
 extension HostSpecification {
     private struct Header: Decodable {
@@ -26,7 +26,7 @@ extension HostSpecification {
     package init(decoding bytes: Bytes) throws {
         let header: Header = try JoinCoding.decode(bytes)
         guard header.format <= Self.formatVersion else {
-            throw CommandError("format \(header.format) is newer than this martlet understands")
+            throw HostError("format \(header.format) is newer than this martlet understands")
         }
         self = try (JoinCoding.decode(bytes) as Document).specification
     }
@@ -40,7 +40,7 @@ extension HostSpecification {
     package func handOver() throws -> String {
         let entry: String = Self.variable + "=" + String(decoding: try encoded(), as: UTF8.self)
         guard entry.utf8.count <= Self.variableBytesMax else {
-            throw CommandError("the host's settings take more than 128 KiB")
+            throw HostError("the host's settings take more than 128 KiB")
         }
         return entry
     }

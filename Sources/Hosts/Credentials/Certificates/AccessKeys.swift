@@ -21,7 +21,7 @@ package struct AccessKeys {
     private var frontProxyPath: String { directory.pkiPath + "/front-proxy-ca.pem" }
 
     /// Creates the key at its first use.
-    package func tokenKey() throws(CommandError) -> TokenKey {
+    package func tokenKey() throws(HostError) -> TokenKey {
         if !Files.mayExist(tokenKeyPath) { try create(tokenKeyPath, TokenKey().pem) }
         return try require(storedTokenKey(), at: tokenKeyPath)
     }
@@ -38,7 +38,7 @@ package struct AccessKeys {
     }
 
     /// Throws if one of the keys is there but unreadable. It creates none.
-    func requireReadable() throws(CommandError) {
+    func requireReadable() throws(HostError) {
         _ = try storedTokenKey().get()
         _ = try storedSecretKeys().get()
         _ = try storedFrontProxyAuthority().get()
@@ -47,7 +47,7 @@ package struct AccessKeys {
     private func storedTokenKey() -> StateFile<TokenKey> {
         StateFile<TokenKey>(text: tokenKeyPath) { text in
             guard let key = try? TokenKey(pem: text) else {
-                throw CommandError("not a P-256 private key in PEM")
+                throw HostError("not a P-256 private key in PEM")
             }
             return key
         }.advising(
@@ -67,14 +67,14 @@ package struct AccessKeys {
                 certificatePEM: lines[..<end].joined(separator: "\n"),
                 keyPEM: lines[end...].joined(separator: "\n"))
             guard let authority = try? CertificateAuthority(pair: pair) else {
-                throw CommandError("not a CA certificate followed by its key")
+                throw HostError("not a CA certificate followed by its key")
             }
             return authority
         }.advising("restore it, or remove it to get a new one")
     }
 
-    private func require<Key>(_ file: StateFile<Key>, at path: String) throws(CommandError) -> Key {
-        guard let key = try file.get() else { throw CommandError("\(path) is missing") }
+    private func require<Key>(_ file: StateFile<Key>, at path: String) throws(HostError) -> Key {
+        guard let key = try file.get() else { throw HostError("\(path) is missing") }
         return key
     }
 
@@ -87,13 +87,13 @@ package struct AccessKeys {
     /// The store as Kubernetes components use it. It encrypts Secrets once the key file exists.
     package func objectStore(
         _ store: any Store, _ options: AccessOptions, _ log: Logger
-    ) async throws(CommandError) -> any Store {
+    ) async throws(HostError) -> any Store {
         let path: String = secretKeysPath
         // Asked first, because another server may be creating the file and encrypting now.
         let wasUsed: Bool = await EncryptingStore.wasUsed(on: store)
         if !Files.mayExist(path) {
             guard !wasUsed else {
-                throw CommandError("Secrets are encrypted, but \(path) is missing: restore it")
+                throw HostError("Secrets are encrypted, but \(path) is missing: restore it")
             }
             guard options.encryptsSecrets else { return store }
             try create(path, SecretKeys.generate())
@@ -118,7 +118,7 @@ package struct AccessKeys {
     }
 
     /// Never replaces a file, so servers that start together agree on one key.
-    package func create(_ path: String, _ text: String) throws(CommandError) {
+    package func create(_ path: String, _ text: String) throws(HostError) {
         let temporary: String = "\(path).\(getpid())"
         try Files.save(temporary, text: text + "\n", mode: 0o600)
         defer { Files.remove(temporary) }

@@ -41,15 +41,15 @@ package struct ClusterPKI {
         if hasCertificate, hasKey {
             let pair = try CertificateFiles.pair(certificate: base + ".crt", key: base + ".key")
             if let reason = CertificatePair.invalidity(pair.certificatePEM, at: now) {
-                throw CommandError("\(base).crt \(reason)")
+                throw HostError("\(base).crt \(reason)")
             }
             do { return try CertificateAuthority(pair: pair) } catch {
-                throw CommandError("\(base).crt and .key do not do for an authority: \(error)")
+                throw HostError("\(base).crt and .key do not do for an authority: \(error)")
             }
         }
         // A new authority would lock out everybody who trusts the old one.
         guard !hasCertificate, !hasKey else {
-            throw CommandError(
+            throw HostError(
                 "\(base).\(hasKey ? "crt" : "key") is missing, and \(base)."
                     + "\(hasKey ? "key" : "crt") is there: put it back, or remove both for a new"
                     + " authority")
@@ -117,8 +117,8 @@ package struct ClusterPKI {
         try Files.save(directory.kubeconfigPath, text: text, mode: 0o600)
     }
 
-    private static func write(_ pair: CertificatePair, _ base: String) throws(CommandError) {
-        try FolderLock.replacing(base) { () throws(CommandError) in
+    private static func write(_ pair: CertificatePair, _ base: String) throws(HostError) {
+        try FolderLock.replacing(base) { () throws(HostError) in
             try Files.save(base + ".crt", text: pair.certificatePEM + "\n", mode: 0o600)
             try Files.save(base + ".key", text: pair.keyPEM + "\n", mode: 0o600)
         }

@@ -17,7 +17,7 @@ package struct SharedKeys: Sendable {
     package var hasSecretsKey: Bool { Files.mayExist(directory.secretsKeyPath) }
 
     /// The other files directly in `pki`, and the credentials for an external etcd.
-    package func read(etcd: ExternalStore?) throws(CommandError) -> [String: Bytes] {
+    package func read(etcd: ExternalStore?) throws(HostError) -> [String: Bytes] {
         var files: [String: Bytes] = [:]
         for name in try Files.names(directory.pkiPath) {
             let path: String = "\(directory.pkiPath)/\(name)"

@@ -35,7 +35,7 @@ package struct AdminClient: Sendable {
             connection = open
             return
         }
-        guard let first = fallback else { throw CommandError("no API server answers") }
+        guard let first = fallback else { throw HostError("no API server answers") }
         connection = first
     }
 
@@ -54,7 +54,7 @@ package struct AdminClient: Sendable {
                 .call(method, target, type: type, body: body?.bytes() ?? [])
         } catch let refusal as KubernetesClient.Refusal {
             if refusal.status == 404, ["GET", "DELETE"].contains(method) { return nil }
-            throw CommandError(refusal.description)
+            throw HostError(refusal.description)
         }
     }
 }

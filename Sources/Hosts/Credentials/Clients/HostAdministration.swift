@@ -15,7 +15,7 @@ package struct HostAdministration {
     package init(_ hostFiles: StoredHost) throws {
         let directory: DataDirectory = hostFiles.directory
         guard let host = try hostFiles.joined, let own = host.ownServer else {
-            throw CommandError(
+            throw HostError(
                 "\(directory.path) is not the data directory of a server that was started with"
                     + " --cluster-init or --server; run this on one, as root")
         }
@@ -52,7 +52,7 @@ package struct HostAdministration {
     /// Asks another server than the one that is removed, which could not finish the job.
     package func removeHost(_ name: String) async throws {
         let others: [ServerAddress] = servers.filter { $0.name != name }
-        guard !others.isEmpty else { throw CommandError("\(name) is the cluster's only server") }
+        guard !others.isEmpty else { throw HostError("\(name) is the cluster's only server") }
         let _: Bool = try await JoinClient(servers: others, tls: tls).ask(.remove, name)
     }
 }

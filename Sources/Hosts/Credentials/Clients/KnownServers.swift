@@ -17,7 +17,7 @@ package final class KnownServers: Sendable {
     private let servers: Locked<[ServerAddress]> = Locked([])
     private let named: Locked<[ServerAddress]> = Locked([])
 
-    package init(_ hostFiles: StoredHost) throws(CommandError) {
+    package init(_ hostFiles: StoredHost) throws(HostError) {
         path = hostFiles.directory.path + "/servers.json"
         host = try hostFiles.joined
         if host != nil {
@@ -41,7 +41,7 @@ package final class KnownServers: Sendable {
     package func channel(
         _ tls: TLSClientOptions, _ group: any EventLoopGroup, isAgent: Bool = false
     ) throws -> GRPCChannel {
-        guard !all.isEmpty else { throw CommandError("no server is known; pass --server") }
+        guard !all.isEmpty else { throw HostError("no server is known; pass --server") }
         let limits: HTTPLimits = host == nil ? HTTPLimits() : GateCaller.limits(isAgent: isAgent)
         return GRPCChannel(endpoints: endpoints, tls: tls, group: group, limits: limits)
     }
@@ -93,14 +93,14 @@ package final class KnownServers: Sendable {
 
     /// Throws if the first server that answers has none of the trusted CAs. Nothing verifies that
     /// answer, so it serves only to explain why the host cannot connect.
-    package func requireKnownAuthority(_ trustedPEM: String) async throws(CommandError) {
+    package func requireKnownAuthority(_ trustedPEM: String) async throws(HostError) {
         let client: JoinClient = JoinClient(unverified: all).once
         guard let identity: HostIdentity = host?.identity,
             let offered: String = try? await client.ask(.authority, true),
             Set(CertificateFiles.certificates(in: offered))
                 .isDisjoint(with: CertificateFiles.certificates(in: trustedPEM))
         else { return }
-        throw CommandError(
+        throw HostError(
             "the cluster has other CAs than this host, as after a restore from before a CA"
                 + " rotation; \(identity.rejoinAdvice)")
     }

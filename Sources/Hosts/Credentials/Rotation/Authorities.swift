@@ -53,7 +53,7 @@ public struct Authorities: Codable, Sendable {
             let (chain, key, nextKey) = (name + ".crt", name + ".key", name + ".next.key")
             var trusted: [String] = CertificateFiles.certificates(in: try file(chain))
             guard trusted.count == (step == .retire ? 1 : 2) else {
-                throw CommandError("pki/\(chain) holds \(counted(trusted.count, "certificate"))")
+                throw HostError("pki/\(chain) holds \(counted(trusted.count, "certificate"))")
             }
             switch next.step {
             case .trust:
@@ -75,15 +75,15 @@ public struct Authorities: Codable, Sendable {
         return next
     }
 
-    private func file(_ name: String) throws(CommandError) -> String {
-        guard let text = files[name] else { throw CommandError("pki/\(name) is missing") }
+    private func file(_ name: String) throws(HostError) -> String {
+        guard let text = files[name] else { throw HostError("pki/\(name) is missing") }
         return text
     }
 }
 
 extension Authorities {
     /// What a process that starts now works with.
-    package static func installed(in directory: DataDirectory) throws(CommandError) -> Authorities {
+    package static func installed(in directory: DataDirectory) throws(HostError) -> Authorities {
         var found: Authorities = try read(directory.pkiPath + "/rotation.json") ?? Authorities()
         for name in names.flatMap({ [$0.key + ".crt", $0.key + ".key", $0.key + ".next.key"] }) {
             if let text = try StateFile(text: "\(directory.pkiPath)/\(name)").get() {
@@ -94,17 +94,17 @@ extension Authorities {
     }
 
     /// The step that the host was given, until all its processes work with it.
-    package static func pending(in directory: DataDirectory) throws(CommandError) -> Authorities? {
+    package static func pending(in directory: DataDirectory) throws(HostError) -> Authorities? {
         try read(directory.pendingAuthoritiesPath)
     }
 
-    package static func newest(in directory: DataDirectory) throws(CommandError) -> Authorities {
+    package static func newest(in directory: DataDirectory) throws(HostError) -> Authorities {
         if let pending = try pending(in: directory) { return pending }
         return try installed(in: directory)
     }
 
     /// Throws if a CA's files are there but unusable. A pending step replaces them all.
-    static func requireReadable(in directory: DataDirectory) throws(CommandError) {
+    static func requireReadable(in directory: DataDirectory) throws(HostError) {
         guard try pending(in: directory) == nil else { return }
         let files: [String: String] = try installed(in: directory).files
         for (name, _) in names where files[name + ".crt"] != nil {
@@ -131,12 +131,12 @@ extension Authorities {
         try directory.install(["rotation.json": try JoinCoding.encode(record)])
     }
 
-    private static func read(_ path: String) throws(CommandError) -> Authorities? {
+    private static func read(_ path: String) throws(HostError) -> Authorities? {
         let remedy: String = "copy it from another server or a backup"
         let file = StateFile<Authorities>(decoding: path, formatMax: formatVersion)
         guard let found = try file.advising(remedy).get() else { return nil }
         guard (0..<1 << 30).contains(found.serial) else {
-            throw CommandError("\(path) is damaged; \(remedy)")
+            throw HostError("\(path) is damaged; \(remedy)")
         }
         return found
     }
@@ -146,14 +146,14 @@ extension DataDirectory {
     package var pendingAuthoritiesPath: String { "\(pkiPath)/\(Authorities.pendingName)" }
 
     /// The CAs of the Kubernetes API: one, or two during a rotation.
-    package func apiTrust() throws(CommandError) -> String {
+    package func apiTrust() throws(HostError) -> String {
         try CertificateFiles.authority(pkiPath + "/api-ca.crt")
     }
 
     /// What a joined host shows to its servers, and whom it trusts.
     ///
     /// - Parameter name: of the pair in `pki`, for a process that has another one.
-    package func nodeTLS(_ name: String = "node") throws(CommandError) -> TLSClientOptions {
+    package func nodeTLS(_ name: String = "node") throws(HostError) -> TLSClientOptions {
         TLSClientOptions(
             authorityPEM: try apiTrust(),
             certificate: try CertificateFiles.shown(

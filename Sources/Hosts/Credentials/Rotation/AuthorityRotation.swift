@@ -23,10 +23,10 @@ package struct AuthorityRotation {
     package func run() async throws {
         let layout: ClusterLayout = try hostFiles.layout
         guard layout.holdsAllReplicas else {
-            throw CommandError("\(directory.path) belongs to a store member, which has no CAs")
+            throw HostError("\(directory.path) belongs to a store member, which has no CAs")
         }
         guard directory.isJoinedHost || skipped.isEmpty else {
-            throw CommandError("--skip is for joined hosts")
+            throw HostError("--skip is for joined hosts")
         }
         let lock = try DirectoryLock(
             path: directory.path + "/rotation.lock", holder: "martlet certificate rotate-ca")
@@ -53,9 +53,9 @@ package struct AuthorityRotation {
     private var isRunning: Bool { RunningSupervisor(lockPath: directory.lockPath) != nil }
 
     /// After `retire` there is always another rotation to begin.
-    private func isAtGoal(_ state: Authorities) throws(CommandError) -> Bool {
+    private func isAtGoal(_ state: Authorities) throws(HostError) -> Bool {
         guard (state.step, lastStep) != (.sign, .trust) else {
-            throw CommandError("the rotation is past the step trust; finish it first")
+            throw HostError("the rotation is past the step trust; finish it first")
         }
         return state.step == lastStep && lastStep != .retire
     }
@@ -91,14 +91,14 @@ package struct AuthorityRotation {
                     .client(of: server).ask(.authorities, true)
                 if found.serial > newest.serial { newest = found }
             } catch let error as APIError where error.code < 500 {
-                throw CommandError("\(server.name) cannot rotate; upgrade it to 0.3 (\(error))")
+                throw HostError("\(server.name) cannot rotate; upgrade it to 0.3 (\(error))")
             } catch {
-                throw CommandError("\(error); start \(server.name), or pass --skip \(server.name)")
+                throw HostError("\(error); start \(server.name), or pass --skip \(server.name)")
             }
         }
         let hosts: [String: Int] = try await progress()
         if let unknown = skipped.sorted().first(where: { hosts[$0] == nil }) {
-            throw CommandError("--skip: there is no host \(unknown)")
+            throw HostError("--skip: there is no host \(unknown)")
         }
         return newest
     }
@@ -143,7 +143,7 @@ package struct AuthorityRotation {
                 if names.isEmpty { return }
                 problem = names.prefix(20).joined(separator: ", ") + " did not take it in time"
             } catch let error as APIError where error.code == 409 {
-                throw CommandError(error.message)
+                throw HostError(error.message)
             } catch {
                 problem = "\(error)"
             }
@@ -152,7 +152,7 @@ package struct AuthorityRotation {
             guard MonotonicTime.now() < end, !hasStopped else {
                 let skip: String =
                     directory.isJoinedHost ? ", with --skip NAME for a host that stays away" : ""
-                throw CommandError(
+                throw HostError(
                     "step \(state.step): \(problem). Nothing is lost; run this again\(skip)")
             }
             try await Task.sleep(for: .milliseconds(500))

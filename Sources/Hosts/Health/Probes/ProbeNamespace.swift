@@ -73,7 +73,7 @@ final class ProbeNamespace: Sendable {
     }
 
     private static func require(_ code: Int32, _ action: String) throws {
-        guard code == 0 else { throw CommandError("cannot \(action): \(errnoText(code))") }
+        guard code == 0 else { throw HostError("cannot \(action): \(errnoText(code))") }
     }
 
     // MARK: Messages of rtnetlink(7)

@@ -7,7 +7,7 @@ extension DataDirectory {
     ]
 
     /// Whether nothing in it can be the user's: it is named `.martlet`, or has no contents yet.
-    package func holdsOnlyOwnFiles() throws(CommandError) -> Bool {
+    package func holdsOnlyOwnFiles() throws(HostError) -> Bool {
         if path.hasSuffix("/.martlet") { return true }
         return try Files.names(path).allSatisfy(Self.earlyFiles.contains)
     }
@@ -29,7 +29,7 @@ extension DataDirectory {
     /// already stays.
     ///
     /// - Parameter wholly: false for a folder that also has files of the user's.
-    package func ignoreInGit(wholly: Bool = true) throws(CommandError) {
+    package func ignoreInGit(wholly: Bool = true) throws(HostError) {
         guard !Files.exists(path + "/.gitignore") else { return }
         let text: String = wholly ? "*\n" : Self.secretEntries.map { "/\($0)\n" }.joined()
         try Files.save(path + "/.gitignore", text: text, mode: 0o644)

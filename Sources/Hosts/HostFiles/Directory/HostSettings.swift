@@ -122,12 +122,12 @@ extension DataDirectory {
     package var isJoinedHost: Bool { Files.isListed(hostPath) }
 
     /// Writes files that a server has sent into `pki`.
-    package func install(_ files: [String: Bytes]) throws(CommandError) {
+    package func install(_ files: [String: Bytes]) throws(HostError) {
         try Files.ensureDirectory(pkiPath, mode: 0o700)
         if let name = files.keys.first(where: { $0.utf8.contains(UInt8(ascii: "/")) }) {
-            throw CommandError("the server sent a file with the invalid name \(name)")
+            throw HostError("the server sent a file with the invalid name \(name)")
         }
-        try FolderLock.replacing(pkiPath + "/.") { () throws(CommandError) in
+        try FolderLock.replacing(pkiPath + "/.") { () throws(HostError) in
             for (name, content) in files {
                 try Files.save("\(pkiPath)/\(name)", content, mode: 0o600)
             }

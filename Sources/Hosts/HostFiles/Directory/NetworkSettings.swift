@@ -91,10 +91,9 @@ package struct NetworkSettings: Sendable, Hashable {
     }
 
     private static func parse(_ json: JSON) throws -> NetworkSettings {
-        func field<Value>(_ key: String, _ parse: (String) -> Value?) throws(CommandError) -> Value
-        {
+        func field<Value>(_ key: String, _ parse: (String) -> Value?) throws(HostError) -> Value {
             guard let value = json[key]?.stringValue.flatMap(parse) else {
-                throw CommandError("bad \(key)")
+                throw HostError("bad \(key)")
             }
             return value
         }
@@ -112,7 +111,7 @@ package struct NetworkSettings: Sendable, Hashable {
         return settings
     }
 
-    package func write(to directory: DataDirectory) throws(CommandError) {
+    package func write(to directory: DataDirectory) throws(HostError) {
         var json: JSON = [
             "format": .integer(ipv6 == nil ? 1 : Self.formatVersion),
             "serviceCIDR": .string(serviceRange.description),

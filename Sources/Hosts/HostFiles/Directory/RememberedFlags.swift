@@ -26,7 +26,7 @@ package struct RememberedFlags: Codable, Sendable, Equatable {
     private init(json: JSON) throws {
         for entry in try json.optionalField("flags", \.arrayValue) ?? [] {
             guard let text = entry.stringValue, text.hasPrefix("--"), text != "--" else {
-                throw CommandError("bad flags")
+                throw HostError("bad flags")
             }
             flags.append(GivenFlag(written: text))
         }
@@ -39,7 +39,7 @@ package struct RememberedFlags: Codable, Sendable, Equatable {
         }
         let variables = try json.optionalField("environment", \.objectValue) ?? JSONObject()
         guard variables.allSatisfy({ $0.value.stringValue != nil }) else {
-            throw CommandError("bad environment")
+            throw HostError("bad environment")
         }
         environment = RememberedEnvironment { variables[$0]?.stringValue }
     }
@@ -66,7 +66,7 @@ package struct RememberedFlags: Codable, Sendable, Equatable {
         }
     }
 
-    package func write(to directory: DataDirectory) throws(CommandError) {
+    package func write(to directory: DataDirectory) throws(HostError) {
         guard (try? directory.load().remembered) != self else { return }
         var json: JSON = [
             "format": .integer(Self.formatVersion),

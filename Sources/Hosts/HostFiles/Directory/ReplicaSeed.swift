@@ -5,13 +5,13 @@ import ReplicaCore
 package enum ReplicaSeed {
     package static func lay(
         snapshot: String, into path: String, layout: ClusterLayout, replica: ClusterLayout.Replica
-    ) throws(CommandError) {
+    ) throws(HostError) {
         do {
             try ReplicaOpening.seed(
                 directory: path, snapshot: snapshot, clusterID: layout.clusterID,
                 name: replica.name, members: layout.members)
         } catch {
-            throw CommandError(error.description, exitCode: error.exitCode)
+            throw HostError(error.description, kind: .init(error.fatalExit))
         }
     }
 }

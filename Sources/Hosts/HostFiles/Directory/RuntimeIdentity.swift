@@ -49,7 +49,7 @@ package struct RuntimeIdentity: Codable {
             let found: RuntimeIdentity = try JoinCoding.decode(bytes)
             guard found.format == formatVersion,
                 UInt64(found.id, radix: 16).map(hexadecimal) == found.id
-            else { throw CommandError("damaged or newer than this martlet") }
+            else { throw HostError("damaged or newer than this martlet") }
             return found
         }.advising("delete it and reboot").get()
     }

@@ -64,7 +64,7 @@ package struct RuntimeSettings: Sendable, Hashable {
         let mirrors: [RegistryMirror] = listed.compactMap { RegistryMirror($0) }
         guard let kind = Kind(rawValue: json["runtime"]?.stringValue ?? ""),
             mirrors.count == listed.count
-        else { throw CommandError("bad runtime or mirrors") }
+        else { throw HostError("bad runtime or mirrors") }
         var settings = RuntimeSettings(
             kind: kind, socketPath: try json.optionalField("socket", \.stringValue) ?? "",
             cniFolder: try json.optionalField("cniFolder", \.stringValue), mirrors: mirrors)
@@ -72,7 +72,7 @@ package struct RuntimeSettings: Sendable, Hashable {
         return settings
     }
 
-    package func write(to directory: DataDirectory) throws(CommandError) {
+    package func write(to directory: DataDirectory) throws(HostError) {
         guard try Self.file(in: directory).get() ?? RuntimeSettings() != self else { return }
         var json: JSON = [
             "format": .integer(Self.formatVersion), "runtime": .string(kind.rawValue),

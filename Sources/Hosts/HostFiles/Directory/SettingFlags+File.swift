@@ -24,10 +24,10 @@ extension StoredSettings {
     package static func decode<Value: Decodable>(_ bytes: Bytes, from place: String) throws -> Value
     {
         if let format = (try? JSON.parse(bytes))?["format"]?.intValue, format > formatVersion {
-            throw CommandError("\(place): format \(format) is newer than this martlet understands")
+            throw HostError("\(place): format \(format) is newer than this martlet understands")
         }
         do { return try JoinCoding.decode(bytes) } catch {
-            throw CommandError("\(place) is damaged: \(error)")
+            throw HostError("\(place) is damaged: \(error)")
         }
     }
 }

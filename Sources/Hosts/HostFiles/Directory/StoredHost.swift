@@ -29,28 +29,28 @@ package struct StoredHost: Sendable {
 
     /// Also throws if there is no cluster.
     package var layout: ClusterLayout {
-        get throws(CommandError) { try directory.layout(in: layoutFile) }
+        get throws(HostError) { try directory.layout(in: layoutFile) }
     }
 
     /// Nil for a local cluster.
     package var joined: HostSettings? {
-        get throws(CommandError) { try hostFile.get() }
+        get throws(HostError) { try hostFile.get() }
     }
 
     package var network: NetworkSettings {
-        get throws(CommandError) { try networkFile.get() ?? NetworkSettings() }
+        get throws(HostError) { try networkFile.get() ?? NetworkSettings() }
     }
 
     package var runtime: RuntimeSettings {
-        get throws(CommandError) { try runtimeFile.get() ?? RuntimeSettings() }
+        get throws(HostError) { try runtimeFile.get() ?? RuntimeSettings() }
     }
 
     package var backups: BackupSettings {
-        get throws(CommandError) { try backupFile.get() ?? BackupSettings() }
+        get throws(HostError) { try backupFile.get() ?? BackupSettings() }
     }
 
     package var remembered: RememberedFlags {
-        get throws(CommandError) { try flagsFile.advising("delete it").get() ?? RememberedFlags() }
+        get throws(HostError) { try flagsFile.advising("delete it").get() ?? RememberedFlags() }
     }
 
     /// False only if `network.json` is absent.
@@ -60,15 +60,15 @@ package struct StoredHost: Sendable {
 
     /// Whether a store is here that has never been a Kubernetes cluster. A cluster that last ran
     /// with `--store-only` still has its kubeconfig or its address ranges.
-    package func holdsOnlyAStore() throws(CommandError) -> Bool {
+    package func holdsOnlyAStore() throws(HostError) -> Bool {
         guard hasLayout, try layout.isStoreOnly else { return false }
         return !hasKubeconfig && !hasNetwork
     }
 
     /// Throws if this is the directory of one host of several.
-    package func requireNoJoinedHost() throws(CommandError) {
+    package func requireNoJoinedHost() throws(HostError) {
         guard try joined != nil else { return }
-        throw CommandError(
+        throw HostError(
             "\(directory.path) belongs to one host of several: start it with `martlet server`"
                 + " or `martlet agent`")
     }

@@ -20,21 +20,21 @@ package struct AccessOptions: Codable, Sendable, Equatable {
 
     /// Throws for a file that no server could start with, so that a start fails once and not in
     /// every restart of every server.
-    package func checkFiles() throws(CommandError) {
+    package func checkFiles() throws(HostError) {
         _ = (try openAuditLog(.process), try openSignIn(.process))
     }
 
     /// Nil if no flag asks for it.
-    package func openSignIn(_ log: Logger) throws(CommandError) -> SignInService? {
+    package func openSignIn(_ log: Logger) throws(HostError) -> SignInService? {
         guard !signIn.isEmpty else { return nil }
         do {
             return try SignInService(signIn, ownIssuer: TokenClaims.issuer, log: log)
         } catch {
-            throw CommandError(error.description)
+            throw HostError(error.description)
         }
     }
 
-    package func openAuditLog(_ log: Logger) throws(CommandError) -> AuditLog? {
+    package func openAuditLog(_ log: Logger) throws(HostError) -> AuditLog? {
         guard let auditLogPath else { return nil }
         var policy = AuditPolicy()
         if let auditPolicyPath {
@@ -45,7 +45,7 @@ package struct AccessOptions: Codable, Sendable, Equatable {
                 _ = try ConfigDocument.parse(bytes)
             } catch {
                 let remark: String = error is JSONError ? "" : UserDocument.remark(on: bytes)
-                throw CommandError("--audit-policy-file \(auditPolicyPath): \(error)\(remark)")
+                throw HostError("--audit-policy-file \(auditPolicyPath): \(error)\(remark)")
             }
         }
         do {
@@ -54,7 +54,7 @@ package struct AccessOptions: Codable, Sendable, Equatable {
                 path: Files.resolved(auditLogPath) ?? auditLogPath, policy: policy,
                 bytesMax: auditLogMegabytesMax << 20, backups: auditLogBackups, log: log)
         } catch {
-            throw CommandError("--audit-log-path: \(error)")
+            throw HostError("--audit-log-path: \(error)")
         }
     }
 }

@@ -49,12 +49,12 @@ package struct HostOptions: Codable, Sendable, Equatable {
     package init(role: HostRole) { self.role = role }
 
     /// Only the first start needs the token, so its file may be deleted afterwards.
-    package func readToken() throws(CommandError) -> JoinToken {
+    package func readToken() throws(HostError) -> JoinToken {
         var text: String? = token
         if let tokenPath { text = try Files.loadText(tokenPath) }
-        guard let text else { throw CommandError("--server needs --token or --token-file") }
+        guard let text else { throw HostError("--server needs --token or --token-file") }
         guard let parsed = JoinToken(text) else {
-            throw CommandError(
+            throw HostError(
                 "\(tokenPath ?? "--token") does not hold a valid token; pass the whole line that"
                     + " `martlet token create` prints" + UserFile.remark(on: Bytes(text.utf8)))
         }

@@ -3,7 +3,7 @@ package import HostFiles
 import Objects
 import PluginParameters
 
-package import struct Host.CommandError
+package import struct Host.HostError
 
 /// Decides how a host founds a cluster, joins one or starts again, and with which settings.
 package struct JoinedPlan: Sendable {
@@ -21,7 +21,7 @@ package struct JoinedPlan: Sendable {
     package let changesRole: Bool
     private let hostFiles: StoredHost
 
-    package init(_ options: HostOptions, _ hostFiles: StoredHost) throws(CommandError) {
+    package init(_ options: HostOptions, _ hostFiles: StoredHost) throws(HostError) {
         (self.options, self.hostFiles) = (options, hostFiles)
         let role: HostRole? = try hostFiles.joined?.identity.role
         isNew = role == nil
@@ -42,8 +42,7 @@ package struct JoinedPlan: Sendable {
 
     /// The stored settings with the flags applied. A new host gets this name and address. Throws
     /// for a change that an existing host cannot make.
-    package func settings(hostName: String, address: IPAddress) throws(CommandError) -> HostSettings
-    {
+    package func settings(hostName: String, address: IPAddress) throws(HostError) -> HostSettings {
         let name: String = options.name ?? hostName.lowercased()
         var host: HostSettings =
             try hostFiles.joined
@@ -65,66 +64,65 @@ package struct JoinedPlan: Sendable {
         // The name is also the value of the label kubernetes.io/hostname.
         let own: String = host.identity.name
         if let problem = (NameRules.dnsSubdomain(own) + NameRules.labelValue(own)).first {
-            throw CommandError("invalid node name \"\(own)\" (see --node-name): \(problem)")
+            throw HostError("invalid node name \"\(own)\" (see --node-name): \(problem)")
         }
         return host
     }
 
     /// Throws unless the flags and the host's addresses fit the cluster's ranges.
-    package func checkRanges(_ network: NetworkSettings, _ host: HostSettings) throws(CommandError)
-    {
+    package func checkRanges(_ network: NetworkSettings, _ host: HostSettings) throws(HostError) {
         let asked: NetworkOptions = options.kubernetes.network
         for (flag, wanted, actual) in [
             ("--service-cidr", asked.serviceRange, network.serviceRange),
             ("--cluster-cidr", asked.clusterRange, network.clusterRange),
         ] {
             guard let wanted, wanted != actual else { continue }
-            throw CommandError(
+            throw HostError(
                 "\(flag) \(wanted): the cluster uses \(actual), which cannot be changed")
         }
         guard !network.clusterRange.overlaps(network.serviceRange) else {
-            throw CommandError(
+            throw HostError(
                 "--cluster-cidr \(network.clusterRange) overlaps the Service range"
                     + " \(network.serviceRange)")
         }
         for (flag, range) in network.rangesByFlag where range.contains(host.identity.address) {
-            throw CommandError(
+            throw HostError(
                 "\(flag) \(range) overlaps the node address \(host.identity.address)")
         }
         for address in host.externalAddresses {
             guard !address.isIPv6 || network.ipv6 != nil else {
-                throw CommandError("--node-external-ip \(address): the cluster uses only IPv4")
+                throw HostError("--node-external-ip \(address): the cluster uses only IPv4")
             }
             for (flag, range) in network.rangesByFlag where range.contains(address) {
-                throw CommandError("--node-external-ip \(address) is in \(flag) \(range)")
+                throw HostError("--node-external-ip \(address) is in \(flag) \(range)")
             }
         }
     }
 
     /// Throws unless the runtime can serve the host's pod network.
     package func checkRuntime(_ kind: RuntimeSettings.Kind, _ host: HostSettings)
-        throws(CommandError)
+        throws(HostError)
     {
         guard host.podNetwork != .cni || kind != .process else {
-            throw CommandError("--pod-network cni needs --runtime containerd or cri")
+            throw HostError("--pod-network cni needs --runtime containerd or cri")
         }
         if options.cniConfiguration != nil || options.cniPlugins != nil,
             host.podNetwork != .cni || kind != .containerd
         {
-            throw CommandError(
+            throw HostError(
                 "--cni-conf-dir and --cni-bin-dir need --pod-network cni and --runtime containerd")
         }
     }
 
-    private func checkUnchanged(_ host: HostSettings) throws(CommandError) {
+    private func checkUnchanged(_ host: HostSettings) throws(HostError) {
         let (old, path) = (host.identity, hostFiles.directory.path)
         guard old.role == options.role, old.name == options.name ?? old.name else {
-            throw CommandError(
+            throw HostError(
                 "\(path) belongs to the \(old.role) \(old.name); its volumes go with"
                     + " its name, and another role needs `martlet node remove` and --rejoin")
         }
         guard host.isWitness || !options.isWitness else {
-            throw CommandError(
+            throw HostError(
                 "\(path) belongs to a server that is no witness; start it without"
                     + " --witness, or remove it from the cluster and give the witness another"
                     + " --data-dir")
@@ -133,7 +131,7 @@ package struct JoinedPlan: Sendable {
             try hostFiles.layout.externalStore == nil
         else { return }
         guard old.storePort == options.storePort ?? old.storePort else {
-            throw CommandError(
+            throw HostError(
                 "the replica of \(old.name) has --store-port \(old.storePort); to change it,"
                     + " remove the server and join it again, or restore a backup")
         }

@@ -3,7 +3,7 @@ package import Configuration
 package import HostFiles
 import PluginParameters
 
-package import struct Host.CommandError
+package import struct Host.HostError
 
 /// Decides the shape and the settings of a whole cluster on one machine.
 package struct LocalPlan: Sendable {
@@ -16,7 +16,7 @@ package struct LocalPlan: Sendable {
 
     /// - Parameter isInOwnNamespaces: whether this is the supervisor of an isolated cluster.
     package init(_ wanted: HostSpecification, _ hostFiles: StoredHost, isInOwnNamespaces: Bool)
-        throws(CommandError)
+        throws(HostError)
     {
         try hostFiles.requireNoJoinedHost()
         // A restore removes the layout that an interrupted one has left, and refuses any other.
@@ -57,32 +57,32 @@ package struct LocalPlan: Sendable {
     }
 
     /// Throws unless this runtime can run the nodes.
-    package func check(_ runtime: RuntimeSettings) throws(CommandError) {
+    package func check(_ runtime: RuntimeSettings) throws(HostError) {
         guard runtime.kind == .simulated || shape.nodeCount <= ClusterShape.agentsMax else {
-            throw CommandError(
+            throw HostError(
                 "--nodes is 0 to \(ClusterShape.agentsMax), not \(shape.nodeCount); more need"
                     + " --runtime simulated")
         }
         guard runtime.cniFolder == nil || shape.nodeCount <= 1 else {
-            throw CommandError("--write-cni-config needs --nodes 1: a runtime has one pod network")
+            throw HostError("--write-cni-config needs --nodes 1: a runtime has one pod network")
         }
     }
 
     /// The layout of the cluster that is there with the new shape, or that of a new cluster.
     package func layout(over hostFiles: StoredHost, random: inout some RandomNumberGenerator)
-        throws(CommandError) -> ClusterLayout
+        throws(HostError) -> ClusterLayout
     {
         guard hostFiles.hasLayout else { return .new(shape, random: &random) }
         var layout: ClusterLayout = try hostFiles.layout
         let path: String = hostFiles.directory.path
         guard layout.holdsAllReplicas else {
-            throw CommandError(
+            throw HostError(
                 "\(path) is the folder of a member that etcd's flags describe: start it with"
                     + " `martlet server` and those flags")
         }
         let count: Int = layout.replicas.count
         guard count == shape.replicaCount else {
-            throw CommandError(
+            throw HostError(
                 "\(path) holds a cluster of \(count) replica\(count == 1 ? "" : "s"), not of"
                     + " \(shape.replicaCount): start it without --replicas")
         }
@@ -114,28 +114,27 @@ package struct LocalPlan: Sendable {
 // These decide whether the cluster runs in namespaces of its own.
 extension LocalPlan {
     /// Whether that is asked for, or is the only way to run the cluster.
-    package func needsIsolation(_ hostFiles: StoredHost, isRoot: Bool) throws(CommandError) -> Bool
-    {
+    package func needsIsolation(_ hostFiles: StoredHost, isRoot: Bool) throws(HostError) -> Bool {
         if local.isIsolated || hostFiles.isIsolated { return true }
         if try lacksRoot(hostFiles, isRoot: isRoot) { return true }
         guard local.published.isEmpty else {
-            throw CommandError(
+            throw HostError(
                 "--publish needs --isolated; without it, the cluster's ports are the host's")
         }
         return false
     }
 
     /// Whether a non-root user wants containerd.
-    package func lacksRoot(_ hostFiles: StoredHost, isRoot: Bool) throws(CommandError) -> Bool {
+    package func lacksRoot(_ hostFiles: StoredHost, isRoot: Bool) throws(HostError) -> Bool {
         guard !isRoot else { return false }
         if let runtimeKind { return runtimeKind == .containerd }
         return try hostFiles.runtime.kind == .containerd
     }
 
     /// Throws if the cluster cannot be isolated.
-    package func checkIsolation(_ hostFiles: StoredHost, isRoot: Bool) throws(CommandError) {
+    package func checkIsolation(_ hostFiles: StoredHost, isRoot: Bool) throws(HostError) {
         if isRoot, hostFiles.hasLayout, !hostFiles.isIsolated {
-            throw CommandError(
+            throw HostError(
                 "--isolated is for a new cluster, and \(hostFiles.directory.path) has one")
         }
         let stored: RuntimeSettings.Kind? = hostFiles.hasLayout ? try hostFiles.runtime.kind : nil
@@ -144,18 +143,18 @@ extension LocalPlan {
             ("--hosts", !shape.hosts.isEmpty), ("--store-only", shape.isStoreOnly),
             ("--store-endpoints", shape.externalStore != nil),
         ] where isGiven {
-            throw CommandError("\(flag) does not go with an isolated cluster")
+            throw HostError("\(flag) does not go with an isolated cluster")
         }
         if let server = asked.dnsUpstreams.first(where: \.address.isLoopback) {
-            throw CommandError(
+            throw HostError(
                 "--dns-upstream \(server): an isolated cluster reaches the host's 127.0.0.1 as"
                     + " \(OwnNamespaces.hostAddress)")
         }
     }
 
     /// Throws unless an isolated cluster can have this runtime.
-    package static func requireContainerd(_ kind: RuntimeSettings.Kind) throws(CommandError) {
+    package static func requireContainerd(_ kind: RuntimeSettings.Kind) throws(HostError) {
         guard kind != .containerd else { return }
-        throw CommandError("an isolated cluster needs --runtime containerd, not \(kind)")
+        throw HostError("an isolated cluster needs --runtime containerd, not \(kind)")
     }
 }

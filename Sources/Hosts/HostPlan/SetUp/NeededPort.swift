@@ -1,6 +1,6 @@
 package import HostFiles
 
-package import struct Host.CommandError
+package import struct Host.HostError
 
 /// A port that must be free before a host's processes start.
 package struct NeededPort: Sendable, Equatable {
@@ -11,8 +11,8 @@ package struct NeededPort: Sendable, Equatable {
     private let advice: String
 
     /// The error for when the port is taken for this reason.
-    package func refusal(_ reason: String) -> CommandError {
-        CommandError("\(subject) is not free (\(reason))\(advice)")
+    package func refusal(_ reason: String) -> HostError {
+        HostError("\(subject) is not free (\(reason))\(advice)")
     }
 
     /// Those of a local cluster. Pass `ingress` only if the cluster will serve one.
@@ -37,7 +37,7 @@ package struct NeededPort: Sendable, Equatable {
 
     /// Those of a joined host. Throws if its flags give one port two uses.
     package static func joined(_ host: HostSettings, _ network: NetworkOptions, hasReplica: Bool)
-        throws(CommandError) -> [NeededPort]
+        throws(HostError) -> [NeededPort]
     {
         var ports: [(flag: String, port: Int)] = network.ingressPortFlags
         let store = Int(host.identity.storePort)
@@ -49,7 +49,7 @@ package struct NeededPort: Sendable, Equatable {
         }
         var seen: Set<Int> = [Int(HostSettings.relayPort)]
         for (flag, port) in ports where !seen.insert(port).inserted {
-            throw CommandError("\(flag): martlet uses port \(port) for something else")
+            throw HostError("\(flag): martlet uses port \(port) for something else")
         }
         return ports.map { flag, port in
             NeededPort(

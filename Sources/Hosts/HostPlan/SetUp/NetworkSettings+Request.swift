@@ -1,7 +1,7 @@
 package import Basics
 package import HostFiles
 
-package import struct Host.CommandError
+package import struct Host.HostError
 
 extension NetworkSettings {
     /// Each range with its flag, the pod ranges first.
@@ -15,7 +15,7 @@ extension NetworkSettings {
     }
 
     /// Takes the IPv6 ranges of the flags. They can be added if `mayAdd`, and never change.
-    package mutating func adoptIPv6(_ asked: NetworkOptions, mayAdd: Bool) throws(CommandError) {
+    package mutating func adoptIPv6(_ asked: NetworkOptions, mayAdd: Bool) throws(HostError) {
         let flags: [(name: String, asked: IPNetwork?, actual: IPNetwork?)] = [
             ("--service-cidr", asked.ipv6ServiceRange, ipv6?.service),
             ("--cluster-cidr", asked.ipv6ClusterRange, ipv6?.cluster),
@@ -27,11 +27,11 @@ extension NetworkSettings {
         for (name, asked, actual) in flags {
             guard let asked, asked != actual else { continue }
             guard actual != nil || !mayAdd else {
-                throw CommandError(
+                throw HostError(
                     "\(name) \(asked): dual stack needs an IPv6 range in both --cluster-cidr and"
                         + " --service-cidr")
             }
-            throw CommandError(
+            throw HostError(
                 "\(name) \(asked): the cluster uses \(actual?.description ?? "only IPv4"), which"
                     + " cannot be changed")
         }
@@ -40,25 +40,25 @@ extension NetworkSettings {
     /// Checks the IPv6 ranges against each other, the IPv4 pod range and the kernel.
     ///
     /// - Parameter isUsable: false if the kernel has no IPv6, and this process would configure it.
-    package func checkIPv6(_ asked: NetworkOptions, isUsable: Bool) throws(CommandError) {
+    package func checkIPv6(_ asked: NetworkOptions, isUsable: Bool) throws(HostError) {
         guard let ipv6 else {
             guard let range = asked.nodePortRanges?.first(where: { $0.base.isIPv6 }) else {
                 return
             }
-            throw CommandError("--nodeport-addresses \(range): the cluster uses only IPv4")
+            throw HostError("--nodeport-addresses \(range): the cluster uses only IPv4")
         }
         guard !ipv6.cluster.overlaps(ipv6.service) else {
-            throw CommandError(
+            throw HostError(
                 "--cluster-cidr \(ipv6.cluster) overlaps the Service range \(ipv6.service)")
         }
         let lengthMax: Int = clusterRange.prefixLength + 40
         guard ipv6.cluster.prefixLength <= lengthMax else {
-            throw CommandError(
+            throw HostError(
                 "--cluster-cidr \(ipv6.cluster) needs a /64 for each /24 of \(clusterRange), so at"
                     + " least a /\(lengthMax)")
         }
         guard isUsable else {
-            throw CommandError(
+            throw HostError(
                 "the cluster is dual-stack, but this host has no IPv6; see"
                     + " net.ipv6.conf.default.disable_ipv6")
         }

@@ -46,7 +46,7 @@ package struct AddressWatch {
         nextLook = now.advanced(milliseconds: Self.patienceMilliseconds)
         guard hasWaited else { return false }
         do {
-            guard !isFixed else { throw CommandError("restart it with another --node-ip") }
+            guard !isFixed else { throw HostError("restart it with another --node-ip") }
             let found: HostAddress =
                 try returned ?? HostAddress.successor(on: interface, by: succession)
             try move(to: found)
@@ -97,7 +97,7 @@ package struct AddressWatch {
         let network: NetworkSettings = try directory.load().network
         for range in [network.clusterRange, network.serviceRange]
         where range.contains(found.address) {
-            throw CommandError("\(found.address) is in the cluster's range \(range)")
+            throw HostError("\(found.address) is in the cluster's range \(range)")
         }
         try directory.updateLayout { $0.replicas[0].host = "\(found.address)" }
         let moved: HostSettings? = try directory.updateHost { host in
@@ -106,7 +106,7 @@ package struct AddressWatch {
                 host.ipv6Address = HostLink.holding(found.address)?.ipv6Addresses.first ?? old
             }
         }
-        guard let moved else { throw CommandError("\(directory.hostPath) is missing") }
+        guard let moved else { throw HostError("\(directory.hostPath) is missing") }
         if moved.identity.role == .server { try directory.issueCertificates() }
     }
 }

@@ -40,16 +40,16 @@ package struct HostAddress {
     }
 
     /// The interface's address that replaces a lost one. Throws with the remedy if there is none.
-    static func successor(on interface: String, by rule: AddressSuccession) throws(CommandError)
+    static func successor(on interface: String, by rule: AddressSuccession) throws(HostError)
         -> HostAddress
     {
         let all: [AddressSuccession.Candidate] = candidates(on: interface)
         if let found = rule.successor(among: all).flatMap({ HostAddress($0) }) { return found }
         guard !all.isEmpty else {
-            throw CommandError("\(interface) has no IPv4 address; to use another, pass --node-ip")
+            throw HostError("\(interface) has no IPv4 address; to use another, pass --node-ip")
         }
         let list: String = all.map(\.address.description).joined(separator: ", ")
-        throw CommandError(
+        throw HostError(
             "\(interface) has only \(list), which may be another program's virtual IP; to use it"
                 + " anyway, pass --node-ip")
     }

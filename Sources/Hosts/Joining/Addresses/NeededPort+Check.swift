@@ -7,7 +7,7 @@ extension [NeededPort] {
     /// Throws for the first port that is taken, so that it is named now, and not in a child's log
     /// later. A process that was just killed keeps its ports for a moment, so this waits for that.
     package func requireFree(asking whyTaken: (Int, String) -> String? = whyPortIsTaken)
-        throws(CommandError)
+        throws(HostError)
     {
         let end = MonotonicTime.now().advanced(milliseconds: Limits.killedProcessMilliseconds)
         for port in self {

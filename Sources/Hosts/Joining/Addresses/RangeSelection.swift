@@ -24,13 +24,13 @@ package struct RangeSelection {
     /// The settings for this run. The ranges stay reserved until the process ends.
     package func settings(
         for hostFiles: StoredHost, _ options: NetworkOptions, nodeCount: Int
-    ) throws(CommandError) -> NetworkSettings {
+    ) throws(HostError) -> NetworkSettings {
         let isRemembered: Bool = hostFiles.hasNetwork
         var settings: NetworkSettings = try hostFiles.network
         settings.adoptModes(options)
         if let asked = options.serviceRange {
             guard !isRemembered || asked == settings.serviceRange else {
-                throw CommandError(
+                throw HostError(
                     "--service-cidr \(asked): the Services of this cluster are in"
                         + " \(settings.serviceRange), which cannot be changed")
             }
@@ -48,7 +48,7 @@ package struct RangeSelection {
         }
         if settings.isClusterRangeFixed {
             if let conflict = reservePodRange(of: settings) {
-                throw CommandError("--cluster-cidr \(settings.clusterRange) overlaps \(conflict)")
+                throw HostError("--cluster-cidr \(settings.clusterRange) overlaps \(conflict)")
             }
         } else if !isRemembered || reservePodRange(of: settings) != nil {
             settings.clusterRange = try unusedRange(
@@ -60,11 +60,11 @@ package struct RangeSelection {
         if let range = settings.ipv6?.cluster,
             let conflict = reserve(range, among: KernelRoute.all(.ipv6), for: settings)
         {
-            throw CommandError("--cluster-cidr \(range) overlaps \(conflict)")
+            throw HostError("--cluster-cidr \(range) overlaps \(conflict)")
         }
         let capacity: Int = settings.podRanges.capacity
         guard nodeCount <= capacity else {
-            throw CommandError(
+            throw HostError(
                 "--cluster-cidr \(settings.clusterRange) has room for \(counted(capacity, "node")),"
                     + " not for \(nodeCount): the host and each node need a /24")
         }
@@ -72,7 +72,7 @@ package struct RangeSelection {
     }
 
     /// Steers new clusters away from the ranges of a stopped one, until this process ends.
-    package static func reserveRanges(of hostFiles: StoredHost) throws(CommandError) {
+    package static func reserveRanges(of hostFiles: StoredHost) throws(HostError) {
         guard hostFiles.hasNetwork else { return }
         let settings: NetworkSettings = try hostFiles.network
         for range in [settings.serviceRange, settings.clusterRange] { _ = reserve(range) }
@@ -103,7 +103,7 @@ package struct RangeSelection {
 
     private func unusedRange(
         _ numbers: [UInt8], avoiding other: IPNetwork?, flag: String
-    ) throws(CommandError) -> IPNetwork {
+    ) throws(HostError) -> IPNetwork {
         for number in numbers {
             let range: IPNetwork = NetworkSettings.privateRange(number)
             guard other?.overlaps(range) != true,
@@ -112,7 +112,7 @@ package struct RangeSelection {
             else { continue }
             if Self.reserve(range) { return range }
         }
-        throw CommandError("all default address ranges are in use; choose one with \(flag)")
+        throw HostError("all default address ranges are in use; choose one with \(flag)")
     }
 
     /// Claims the range by name, so that clusters which start at the same

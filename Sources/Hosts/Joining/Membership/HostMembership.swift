@@ -36,7 +36,7 @@ package actor HostMembership {
     package init(
         _ hostFiles: StoredHost, _ host: HostSettings, _ servers: KnownServers,
         _ link: SupervisorLink?
-    ) throws(CommandError) {
+    ) throws(HostError) {
         self.hostFiles = hostFiles
         self.host = host
         self.servers = servers
@@ -146,7 +146,7 @@ package actor HostMembership {
                 throw error
             }
         } catch let error as APIError where error.code == 401 {
-            throw CommandError("\(error.message); \(host.identity.rejoinAdvice)")
+            throw HostError("\(error.message); \(host.identity.rejoinAdvice)")
         }
     }
 

@@ -9,7 +9,7 @@ import Kinds
 /// The checks of `--api-address` and `--address-pool`.
 extension HostSetup {
     /// Throws if the addresses collide with the cluster's ranges, its servers or these nodes.
-    package func checkMovingAddresses(nodes: [IPAddress: String] = [:]) throws(CommandError) {
+    package func checkMovingAddresses(nodes: [IPAddress: String] = [:]) throws(HostError) {
         var nodes = nodes
         for server in try KnownServers(hostFiles).all where !server.name.isEmpty {
             if let address = IPAddress(server.host) { nodes[address] = server.name }
@@ -21,26 +21,26 @@ extension HostSetup {
         let ranges: [IPNetwork] = network.clusterRanges + network.serviceRanges
         if let pool = options.addressPool {
             do { try pool.check(against: ranges, nodes: nodes) } catch {
-                throw CommandError("--address-pool \(pool) \(error)")
+                throw HostError("--address-pool \(pool) \(error)")
             }
             guard network.ipv6 != nil || !pool.has(.ipv6) else {
-                throw CommandError("--address-pool \(pool): IPv6 needs a dual-stack cluster")
+                throw HostError("--address-pool \(pool): IPv6 needs a dual-stack cluster")
             }
         }
         guard let address = host.apiAddress else { return }
         if let name = nodes[address] {
-            throw CommandError("--api-address \(address) is the address of node \(name)")
+            throw HostError("--api-address \(address) is the address of node \(name)")
         }
         if let range = ranges.first(where: { $0.contains(address) }) {
-            throw CommandError("--api-address \(address) is in the cluster's range \(range)")
+            throw HostError("--api-address \(address) is in the cluster's range \(range)")
         }
         guard options.apiAddress == nil || link(reaching: address) != nil else {
-            throw CommandError("--api-address \(address) is not in a subnet of this host")
+            throw HostError("--api-address \(address) is not in a subnet of this host")
         }
     }
 
     /// For a host that gets the flag later. Another server may have had it first, and answer.
-    package func checkChangedAPIAddress() throws(CommandError) {
+    package func checkChangedAPIAddress() throws(HostError) {
         guard try hostFiles.joined?.apiAddress != host.apiAddress else { return }
         try checkMovingAddresses()
         try checkAPIAddressIsFree(
@@ -48,31 +48,31 @@ extension HostSetup {
     }
 
     /// Throws if a machine answers for the API's address, other than one of these servers.
-    func checkAPIAddressIsFree(unlessAt servers: [IPAddress] = []) throws(CommandError) {
+    func checkAPIAddressIsFree(unlessAt servers: [IPAddress] = []) throws(HostError) {
         guard let address = host.apiAddress, let link = link(reaching: address) else { return }
         // The kernel does not answer its own probes.
         if link.subnetAddresses.contains(address) {
-            throw CommandError(
+            throw HostError(
                 "--api-address \(address) is in use: \(link.name) of this host has it")
         }
         let machine: String?
         do { machine = try Neighbours.machine(with: address, on: link) } catch {
-            throw CommandError("--api-address \(address): cannot use \(link.name): \(error)")
+            throw HostError("--api-address \(address): cannot use \(link.name): \(error)")
         }
         if let machine,
             !servers.contains(where: { (try? Neighbours.machine(with: $0, on: link)) == machine })
         {
-            throw CommandError("--api-address \(address) is in use: \(machine) answers for it")
+            throw HostError("--api-address \(address) is in use: \(machine) answers for it")
         }
     }
 
     /// Takes over the API's address, unless the flag names one. Clients use one port there.
-    mutating func adoptAPIAddress(_ cluster: ClusterDescription) throws(CommandError) {
+    mutating func adoptAPIAddress(_ cluster: ClusterDescription) throws(HostError) {
         guard options.apiAddress == nil else { return }
         host.apiAddress = nil
         guard let shared = cluster.apiAddress else { return }
         guard options.role == .agent || shared.port == host.apiPort else {
-            throw CommandError(
+            throw HostError(
                 "the API has the address \(shared); pass --api-port \(shared.port), or"
                     + " --api-address none")
         }

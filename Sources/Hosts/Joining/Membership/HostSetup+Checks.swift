@@ -15,10 +15,10 @@ import Streams
 extension HostSetup {
     static func address(
         _ options: HostOptions, remembered: HostSettings?
-    ) throws(CommandError) -> HostAddress {
+    ) throws(HostError) -> HostAddress {
         if let given = options.address {
             guard let found = HostAddress(given) else {
-                throw CommandError("--node-ip \(given) is not an address of this host")
+                throw HostError("--node-ip \(given) is not an address of this host")
             }
             return found
         }
@@ -30,15 +30,15 @@ extension HostSetup {
             return try HostAddress.successor(on: name, by: rule)
         }
         guard let found = HostAddress.detect(server: options.server?.host) else {
-            throw CommandError("this host has no IPv4 address besides loopback; see --node-ip")
+            throw HostError("this host has no IPv4 address besides loopback; see --node-ip")
         }
         return found
     }
 
     /// Checks the flags and the host against the cluster's settings.
-    mutating func check(hasReplica: Bool) throws(CommandError) {
+    mutating func check(hasReplica: Bool) throws(HostError) {
         guard !host.isWitness || host.externalAddresses.isEmpty else {
-            throw CommandError("--node-external-ip: a witness has no Node")
+            throw HostError("--node-external-ip: a witness has no Node")
         }
         let asked: NetworkOptions = options.kubernetes.network
         guard !host.isWitness else {
@@ -46,14 +46,14 @@ extension HostSetup {
         }
         network.adoptModes(asked)
         do { try network.proxyMode.checkHost() } catch {
-            throw CommandError("--proxy-mode \(network.proxyMode.rawValue): \(error)")
+            throw HostError("--proxy-mode \(network.proxyMode.rawValue): \(error)")
         }
         network.isClusterRangeFixed = true
         try plan.checkRanges(network, host)
         try checkIPv6()
         let mode = options.podNetwork ?? host.podNetwork
         if let obstacle = host.obstacle(to: mode, isDualStack: network.ipv6 != nil) {
-            throw CommandError("--pod-network \(mode): \(obstacle)")
+            throw HostError("--pod-network \(mode): \(obstacle)")
         }
         host.use(mode)
         try checkMovingAddresses()
@@ -66,7 +66,7 @@ extension HostSetup {
     func checkMayResume() async throws {
         guard let stored = try hostFiles.joined, directory.hasLayout else { return }
         if host.isWitness, try hostFiles.layout.isRestored {
-            throw CommandError(
+            throw HostError(
                 "this witness is its store's only member; to make it a server, run `martlet store"
                     + " recover --force-new-cluster --data-dir \(directory.path)`")
         }
@@ -85,14 +85,14 @@ extension HostSetup {
             }
         }
         if let refusal {
-            throw CommandError(refusal, exitCode: FatalExit.foreignDirectory.rawValue)
+            throw HostError(refusal, kind: .foreignDirectory)
         }
     }
 
     /// Only for a new host: later, the cluster's own routes are among them.
     ///
     /// - Parameter takesOver: whether routes that a cluster has left on this host are its own.
-    func checkRoutes(takesOver: Bool = false) throws(CommandError) {
+    func checkRoutes(takesOver: Bool = false) throws(HostError) {
         guard !host.isWitness else { return }
         for route in KernelRoute.all() + KernelRoute.all(.ipv6) {
             if takesOver, route.belongsToCluster { continue }
@@ -103,7 +103,7 @@ extension HostSetup {
                     route.belongsToCluster
                     ? "; stop that cluster, or run `martlet reset`"
                     : "; remove that route, or give a new cluster another \(flag)"
-                throw CommandError(
+                throw HostError(
                     "the cluster's \(flag) \(range) overlaps this host's route to"
                         + " \(route.destination) on \(route.interface)\(hint)")
             }
@@ -118,20 +118,20 @@ extension HostSetup {
         let store = RemoteStore(channel: channel, patienceMilliseconds: 15_000)
         let servers: [ServerAddress]
         do { servers = try await ServerList(store).all() } catch {
-            throw CommandError("etcd at \(etcd.text): \(CommandError(wrapping: error).message)")
+            throw HostError("etcd at \(etcd.text): \(HostError(wrapping: error).message)")
         }
         if let first = servers.first {
-            throw CommandError(
+            throw HostError(
                 "etcd at \(etcd.text) already holds a cluster; join it with --server \(first)")
         }
     }
 
     /// One of several servers must not encrypt Secrets with a key that only it has.
-    func checkEncryption(hasKey: Bool) throws(CommandError) {
+    func checkEncryption(hasKey: Bool) throws(HostError) {
         guard options.role == .server, options.kubernetes.access.encryptsSecrets, !hasKey else {
             return
         }
-        throw CommandError(
+        throw HostError(
             "--secrets-encryption: first give all servers of the cluster the same pki/secrets.keys")
     }
 
@@ -140,12 +140,12 @@ extension HostSetup {
         for name in ["ca.key", "peer-ca.key", "api-ca.key", "service-account.key"] {
             let path: String = "\(directory.pkiPath)/\(name)"
             guard Files.exists(path) else {
-                throw CommandError("\(path) is missing; copy it from another server or a backup")
+                throw HostError("\(path) is missing; copy it from another server or a backup")
             }
         }
         let credentials = HostCredentials(try ClusterPKI(directory, now: .now()).api)
         guard credentials.recognizes(host.identity) else {
-            throw CommandError("\(directory.pkiPath) and host.json belong to different clusters")
+            throw HostError("\(directory.pkiPath) and host.json belong to different clusters")
         }
         return credentials
     }

@@ -17,7 +17,7 @@ extension HostSetup {
 
     /// Returns the new layout, or nil if the host should start as it is.
     mutating func rejoin() async throws -> ClusterLayout? {
-        guard let server = options.server else { throw CommandError("--rejoin needs --server") }
+        guard let server = options.server else { throw HostError("--rejoin needs --server") }
         let unfinished: String? = try StateFile(text: rejoinPath).get()
         var identity: HostIdentity = host.identity
         identity.proof = nil
@@ -59,7 +59,7 @@ extension HostSetup {
     /// The host's links, rules and pods are made for the ranges that it has.
     private mutating func adoptAgain(_ cluster: ClusterDescription) throws -> ClusterLayout {
         guard cluster.copyID == nil || cluster.copyID == host.copyID else {
-            throw CommandError(
+            throw HostError(
                 "--rejoin: that cluster was restored with --as-copy, and takes no host of another"
                     + " one; join it with an empty --data-dir")
         }
@@ -67,7 +67,7 @@ extension HostSetup {
             network.clusterRange == cluster.clusterCIDR,
             (host.podNetwork == .cni) == (cluster.podNetwork == .cni)
         else {
-            throw CommandError(
+            throw HostError(
                 "--rejoin: that cluster has another pod network or Service range than the one that"
                     + " this host belonged to; give another cluster another --data-dir")
         }

@@ -11,7 +11,7 @@ extension HostSetup {
     mutating func restore(_ snapshot: String) throws -> ClusterLayout {
         for path in [directory.hostPath, NetworkSettings.path(in: directory)]
         where !Files.mayExist(path) {
-            throw CommandError("--restore needs a server's saved keys, but \(path) is missing")
+            throw HostError("--restore needs a server's saved keys, but \(path) is missing")
         }
         let credentials: HostCredentials = try ownCredentials()
         try check(hasReplica: true)
@@ -37,8 +37,8 @@ extension HostSetup {
         @Sendable func original(among places: [ServerAddress]) async -> ServerAddress? {
             await places.firstAnswer { await $0.isServer(trusting: trusted) ? $0 : nil }
         }
-        func refusal(_ reason: String) -> CommandError {
-            CommandError("nothing is restored: \(reason); \(RestoreRequest.copyAdvice)")
+        func refusal(_ reason: String) -> HostError {
+            HostError("nothing is restored: \(reason); \(RestoreRequest.copyAdvice)")
         }
         async let anywhere: ServerAddress? = original(among: servers)
         if let taken = await original(among: [host.sharedServer, host.ownServer].compactMap { $0 })
@@ -59,12 +59,12 @@ extension HostSetup {
     }
 
     /// The addresses were chosen for another machine, so they get the checks of new flags.
-    private func checkRemembered(_ pool: AddressPool?) throws(CommandError) {
+    private func checkRemembered(_ pool: AddressPool?) throws(HostError) {
         if options.apiAddress == nil, let problem = host.apiAddress.flatMap(Link.apiProblem) {
-            throw CommandError("nothing is restored: \(problem)")
+            throw HostError("nothing is restored: \(problem)")
         }
         if let pool, options.addressPool == nil, pool.contains(host.identity.address) {
-            throw CommandError(
+            throw HostError(
                 "nothing is restored: the address pool \(pool) overlaps this host's address"
                     + " \(host.identity.address); pass another --address-pool")
         }

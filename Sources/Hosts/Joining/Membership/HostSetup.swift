@@ -37,7 +37,7 @@ package struct HostSetup {
     /// - Parameter snapshot: prepared by `ClusterRestore`, for the store to begin with.
     package mutating func run(restoring snapshot: String? = nil) async throws {
         if plan.isNew, hostFiles.hasLayout, !Files.mayExist(pendingPath) {
-            throw CommandError(
+            throw HostError(
                 "\(directory.path) belongs to `martlet up` or a store member; choose another"
                     + " --data-dir")
         }
@@ -137,13 +137,13 @@ package struct HostSetup {
 
     mutating func adopt(_ cluster: ClusterDescription) throws -> ClusterLayout {
         guard let id = UInt64(cluster.clusterID, radix: 16) else {
-            throw CommandError("the server sent the invalid cluster id \(cluster.clusterID)")
+            throw HostError("the server sent the invalid cluster id \(cluster.clusterID)")
         }
         guard options.externalStore == nil || !cluster.storeEndpoints.isEmpty else {
-            throw CommandError("--store-endpoints: the servers of this cluster hold its state")
+            throw HostError("--store-endpoints: the servers of this cluster hold its state")
         }
         guard !host.isWitness || cluster.takesWitnesses == true else {
-            throw CommandError(
+            throw HostError(
                 "--witness needs servers of release 0.4 or later that hold the cluster's state")
         }
         network.serviceRange = cluster.serviceCIDR
@@ -153,7 +153,7 @@ package struct HostSetup {
         host.podNetwork = cluster.podNetwork
         host.copyID = cluster.copyID
         if let asked = options.podNetwork, asked != cluster.podNetwork {
-            throw CommandError(
+            throw HostError(
                 "--pod-network \(asked): the cluster uses \(cluster.podNetwork), which a join does"
                     + " not change; see `martlet config get`")
         }
@@ -167,17 +167,17 @@ package struct HostSetup {
 
     private mutating func resume() throws -> ClusterLayout {
         guard directory.hasLayout else {
-            throw CommandError("\(directory.path) has keys but no cluster.json; pass --restore")
+            throw HostError("\(directory.path) has keys but no cluster.json; pass --restore")
         }
         guard try !Files.isPresent(rejoinPath) else {
-            throw CommandError("a --rejoin was interrupted; \(host.identity.rejoinAdvice)")
+            throw HostError("a --rejoin was interrupted; \(host.identity.rejoinAdvice)")
         }
         // After a rejoin, a configuration file may still hold a token of the earlier CAs.
         if host.rejoinToken == nil, let token = try? options.readToken(),
             !token.pins(try directory.apiTrust()),
             try !Authorities.installed(in: directory).formerPins.contains(token.authorityHash)
         {
-            throw CommandError(
+            throw HostError(
                 "the token pins another CA than that of the cluster in \(directory.path); if that"
                     + " cluster was restored or has new CAs, add --rejoin, which keeps this host's"
                     + " volumes")

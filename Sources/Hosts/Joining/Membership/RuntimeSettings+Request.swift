@@ -6,7 +6,7 @@ import PodRuntime
 
 extension RuntimeSettings {
     /// The settings for this start, checked against this machine.
-    package static func resolve(_ request: Request, in hostFiles: StoredHost) throws(CommandError)
+    package static func resolve(_ request: Request, in hostFiles: StoredHost) throws(HostError)
         -> RuntimeSettings
     {
         let stored: RuntimeSettings = try hostFiles.runtime
@@ -15,27 +15,27 @@ extension RuntimeSettings {
         try settings.checkMachine()
         do { _ = try RegistryRules(flags: settings.mirrors, file: settings.registries) } catch {
             let hint: String = "; the flag is remembered, and --runtime containerd drops it"
-            throw CommandError("--registries: \(error)\(request.registries == nil ? hint : "")")
+            throw HostError("--registries: \(error)\(request.registries == nil ? hint : "")")
         }
         if settings.kind != stored.kind, try hasRunningPods(hostFiles) {
-            throw CommandError(
+            throw HostError(
                 "pods of the \(stored.kind) runtime may still be running; start the cluster"
                     + " without --runtime and stop it before you change the runtime")
         }
         return settings
     }
 
-    private func checkMachine() throws(CommandError) {
+    private func checkMachine() throws(HostError) {
         if kind == .cri, !Files.exists(socketPath) {
-            throw CommandError("--container-runtime-endpoint: there is no socket \(socketPath)")
+            throw HostError("--container-runtime-endpoint: there is no socket \(socketPath)")
         }
         if kind == .containerd, let obstacle = Containerd.obstacle() {
-            throw CommandError("--runtime containerd: \(obstacle)")
+            throw HostError("--runtime containerd: \(obstacle)")
         }
     }
 
     /// An orderly stop removes the link to containerd's socket, and the shims' sockets.
-    package static func hasRunningPods(_ hostFiles: StoredHost) throws(CommandError) -> Bool {
+    package static func hasRunningPods(_ hostFiles: StoredHost) throws(HostError) -> Bool {
         guard hostFiles.hasLayout else { return false }
         for node in try hostFiles.layout.nodes {
             let path: String = hostFiles.directory.nodePath(node)

@@ -37,7 +37,7 @@ package struct KubeconfigEntry: Sendable {
             return try path(key).map { try Files.loadText($0) }
         }
         guard case .success(let bytes) = Base64.decode(data) else {
-            throw CommandError("\(errorPrefix)\(key)-data is not base64")
+            throw HostError("\(errorPrefix)\(key)-data is not base64")
         }
         return String(decoding: bytes, as: UTF8.self)
     }
@@ -46,7 +46,7 @@ package struct KubeconfigEntry: Sendable {
     package func clientCertificate() throws -> TLSCertificate? {
         guard let chain = try content("client-certificate") else { return nil }
         guard let key = try content("client-key") else {
-            throw CommandError("\(errorPrefix)client-certificate needs a client-key")
+            throw HostError("\(errorPrefix)client-certificate needs a client-key")
         }
         return TLSCertificate(chainPEM: chain, keyPEM: key)
     }

@@ -23,7 +23,7 @@ package enum BackupEncryption {
                 ["--decrypt", "--identity=-", "--output=\(target)", "--", file],
                 input: try Files.loadUTF8(identity))
         } catch {
-            throw CommandError("cannot decrypt the backup with \(identity): \(error)")
+            throw HostError("cannot decrypt the backup with \(identity): \(error)")
         }
     }
 
@@ -34,10 +34,10 @@ package enum BackupEncryption {
     ) throws -> Value {
         let given: String = unsafe getenv("TMPDIR").map { unsafe String(cString: $0) } ?? ""
         let folder: String = given.isEmpty ? "/var/tmp" : given
-        func noRoom(_ error: any Error) -> CommandError {
-            CommandError(
+        func noRoom(_ error: any Error) -> HostError {
+            HostError(
                 "\(file) is not checked: \(error); set TMPDIR to a folder with room for a copy",
-                exitCode: 2)
+                kind: .unreadableInput)
         }
         var name: [CChar] = Array((folder + "/martlet-XXXXXX").utf8CString)
         let descriptor: Int32 = unsafe mkstemp(&name)
@@ -58,7 +58,7 @@ package enum BackupEncryption {
         } catch let error as DiskShortage {
             throw noRoom(error)
         } catch {
-            throw CommandError(CommandError(wrapping: error).message.replacing(plain, with: file))
+            throw HostError(HostError(wrapping: error).message.replacing(plain, with: file))
         }
     }
 
@@ -71,12 +71,12 @@ package enum BackupEncryption {
     package static func check(recipients: [String]) throws {
         // The message of `age` would repeat the secret.
         guard !recipients.contains(where: { $0.uppercased().contains("AGE-SECRET-KEY") }) else {
-            throw CommandError("--backup-recipient is the public key, not the secret one")
+            throw HostError("--backup-recipient is the public key, not the secret one")
         }
         do {
             try age(recipients.map { "--recipient=\($0)" })
         } catch {
-            throw CommandError("--backup-recipient: \(error)")
+            throw HostError("--backup-recipient: \(error)")
         }
     }
 }

@@ -73,7 +73,7 @@ package struct BackupReport: Sendable {
             }
         }
         guard found == Set(contents?.held ?? []) else {
-            throw CommandError("\(path) does not hold the volumes that it lists")
+            throw HostError("\(path) does not hold the volumes that it lists")
         }
         return BackupReport(header: reader.header, contents: contents)
     }
@@ -85,7 +85,7 @@ extension BackupContents {
         var bytes: Bytes = []
         while let piece: Bytes = try reader.nextPiece() { bytes += piece }
         do { self = try JoinCoding.decode(bytes) } catch {
-            throw CommandError("the backup's list of claims is invalid: \(error)")
+            throw HostError("the backup's list of claims is invalid: \(error)")
         }
     }
 }

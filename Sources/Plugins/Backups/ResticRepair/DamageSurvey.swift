@@ -30,7 +30,7 @@ struct DamageSurvey {
             }
         }
         guard indexed.isEmpty || !packs.isEmpty else {
-            throw CommandError("its folder data is empty; is all of the storage mounted?")
+            throw HostError("its folder data is empty; is all of the storage mounted?")
         }
     }
 
@@ -60,7 +60,7 @@ struct DamageSurvey {
         if sum == file.id { damaged.remove(file) } else { damaged.insert(file) }
         guard file.folder == .index, sum == file.id else { return }
         guard let index = try key.decode(PackIndex.self, from: try read(file)) else {
-            throw CommandError("\(file.path) has an unknown format")
+            throw HostError("\(file.path) has an unknown format")
         }
         indexes[file.id] = index.packs ?? []
         for entry in index.packs ?? [] { indexed[entry.id, default: []].formUnion(entry.blobs) }
@@ -77,7 +77,7 @@ struct DamageSurvey {
         return nil
     }
 
-    private static func unsteady(_ file: RepositoryFile) -> CommandError {
-        CommandError("\(file.path) reads differently each time, so check that storage")
+    private static func unsteady(_ file: RepositoryFile) -> HostError {
+        HostError("\(file.path) reads differently each time, so check that storage")
     }
 }

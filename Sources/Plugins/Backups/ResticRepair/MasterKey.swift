@@ -29,7 +29,7 @@ package struct MasterKey: Sendable {
         guard let parts = try? JSONDecoder().decode(Printed.self, from: Data(printed)),
             (parts.encrypt.count, parts.mac.k.count, parts.mac.r.count) == (32, 16, 16),
             sodium_init() >= 0
-        else { throw CommandError("restic prints its master key in an unknown form") }
+        else { throw HostError("restic prints its master key in an unknown form") }
         self.parts = parts
     }
 

@@ -56,7 +56,7 @@ package struct Repair {
         // This also shows that the key works, without which every blob would seem damaged.
         guard let found = try key.decode(Configuration.self, from: try storage.read("config")),
             (1...2).contains(found.version)
-        else { throw CommandError("only versions 1 and 2 of restic's format can be repaired") }
+        else { throw HostError("only versions 1 and 2 of restic's format can be repaired") }
         var lock = try RepairLock(in: storage, key: key, now: now())
         defer { lock.release() }
         var survey = try DamageSurvey(of: storage, key: key)
@@ -104,7 +104,7 @@ package struct Repair {
         try lock.renew(now: now())
         staying += try addIndexes(for: unlisted.filter { !$0.value.isEmpty })
         guard readable.isSubset(of: Set(staying.lazy.flatMap(\.blobs).map(\.name))) else {
-            throw CommandError("the new index lacks data that can still be read")
+            throw HostError("the new index lacks data that can still be read")
         }
         let doomed: [RepositoryFile] =
             stale.keys.map { RepositoryFile(.index, $0) }
@@ -196,7 +196,7 @@ package struct Repair {
         for (file, copy) in withdrawn {
             let bytes: Bytes = try storage.read(copy)
             guard copy.hasSuffix(RepositoryFile.id(of: bytes).prefix(8)) else {
-                throw CommandError("\(copy) does not read back as it was written")
+                throw HostError("\(copy) does not read back as it was written")
             }
             try storage.store(bytes, at: file.path)
         }

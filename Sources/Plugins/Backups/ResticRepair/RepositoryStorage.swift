@@ -44,7 +44,7 @@ extension RepositoryStorage {
     func store(_ bytes: Bytes, at path: String) throws {
         try write(bytes, to: path)
         guard RepositoryFile.id(of: try read(path)) == RepositoryFile.id(of: bytes) else {
-            throw CommandError("\(path) does not read back as it was written")
+            throw HostError("\(path) does not read back as it was written")
         }
     }
 }

@@ -33,7 +33,7 @@ extension Files {
         do { return try body() } catch let error
             where error is DiskShortage || RestoreRoom.isShortage(error)
         {
-            throw CommandError("the disk is too full for the volume: \(error)")
+            throw HostError("the disk is too full for the volume: \(error)")
         }
     }
 
@@ -54,7 +54,7 @@ extension Files {
     static func placeVolume(in work: String, at target: String) throws -> String {
         let trees: [String] = try directories(in: work)
         guard trees.count == 1, linkTarget("\(work)/\(trees[0])") == nil else {
-            throw CommandError("the archive does not hold one directory")
+            throw HostError("the archive does not hold one directory")
         }
         try syncFileSystem(of: work)
         try moveVolume("\(work)/\(trees[0])", to: target)

@@ -58,9 +58,9 @@ package final class MirrorLink {
             let tag = Tag(rawValue: try head.readByte("tag"))
             let count: UInt32 = try head.readLittleEndian("length")
             guard let tag, (tags + [.alive, .failure]).contains(tag), count <= Self.contentBytesMax
-            else { throw CommandError("\(peer): its answer is invalid") }
+            else { throw HostError("\(peer): its answer is invalid") }
             let content = try read(Int(count))
-            if tag == .failure { throw CommandError("\(peer): \(content.readable)") }
+            if tag == .failure { throw HostError("\(peer): \(content.readable)") }
             if tag != .alive { return (tag, content) }
         }
     }
@@ -82,7 +82,7 @@ package final class MirrorLink {
         while true {
             if let bytes = unread.readBytes(length: count) { return bytes }
             let piece = try step(Self.silenceMilliseconds) { try await $0.read(upTo: 1 << 20) }
-            guard let piece else { throw CommandError("\(peer): the connection broke off") }
+            guard let piece else { throw HostError("\(peer): the connection broke off") }
             unread.discardReadBytes()
             unread.writeImmutableBuffer(piece)
         }
@@ -96,7 +96,7 @@ package final class MirrorLink {
                 try await withTimeout(milliseconds: milliseconds) { try await body(stream) }
             }
         } catch {
-            throw CommandError("\(peer): the connection broke off: \(error)")
+            throw HostError("\(peer): the connection broke off: \(error)")
         }
     }
 }

@@ -62,9 +62,9 @@ package struct NodeVolumes: Sendable {
                 stream.close()
             }
             guard let bytes, let answer: VolumeCall.Answer = try? JoinCoding.decode(bytes) else {
-                throw CommandError("the connection to its agent broke off")
+                throw HostError("the connection to its agent broke off")
             }
-            if let failure: String = answer.failure { throw CommandError(failure) }
+            if let failure: String = answer.failure { throw HostError(failure) }
             return answer
         }
     }
@@ -120,7 +120,7 @@ package struct NodeVolumes: Sendable {
         } catch let refusal as StreamRefusal where refusal.status == 400 {
             throw RejectedCall(description: "node \(place.node): \(refusal)")
         } catch {
-            throw CommandError("node \(place.node): \(error)")
+            throw HostError("node \(place.node): \(error)")
         }
     }
 }

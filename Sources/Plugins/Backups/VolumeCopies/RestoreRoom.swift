@@ -57,7 +57,7 @@ package struct RestoreRoom {
         let space = try DiskSpace(at: folder)
         let reserve: UInt64 = SpaceLimits(totalBytes: space.totalBytes).reserve
         guard space.freeBytes < reserve else { return }
-        throw CommandError(
+        throw HostError(
             "nothing is restored: only \(space.freeBytes >> 20) MiB would be left in \(folder), and"
                 + " the store takes no writes below \(reserve >> 20) MiB; free space, give the"
                 + " volumes a disk of their own, or pass --without-volumes")

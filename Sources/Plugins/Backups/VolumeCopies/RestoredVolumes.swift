@@ -166,7 +166,7 @@ package enum RestoredVolumes {
             try Task.checkCancellation()
             do { try await take(name) } catch { problems.append("\(name): \(error)") }
         }
-        guard problems.isEmpty else { throw CommandError(problems.joined(separator: "; ")) }
+        guard problems.isEmpty else { throw HostError(problems.joined(separator: "; ")) }
     }
 
     /// A directory in the trash does not count: it may hold the data that a restore had replaced.
@@ -212,14 +212,14 @@ package enum RestoredVolumes {
         if let last: Refusal = refusals.withLock({ $0[name] }),
             free < last.freeBytes.saturatingAdd(1 << 20)
         {
-            throw CommandError(last.cause)
+            throw HostError(last.cause)
         }
         do { try download() } catch let error where RestoreRoom.isShortage(error) {
             let cause: String = "it does not fit, and is fetched when there is room (\(error))"
             // Other writers may have taken the room, and give it back.
             let after: UInt64 = try DiskSpace(at: storage).freeBytes
             refusals.withLock { $0[name] = (min(free, after), cause) }
-            throw CommandError(cause)
+            throw HostError(cause)
         }
     }
 
@@ -278,7 +278,7 @@ package enum RestoredVolumes {
             HTTPClientRequest(method: method, target: prefix + volume), body: body,
             bodyBytesMax: 16 << 20)
         let text = String(decoding: response.body, as: UTF8.self)
-        guard response.status < 500 else { throw CommandError(text) }
+        guard response.status < 500 else { throw HostError(text) }
         return response.status == 200 ? text : nil
     }
 }

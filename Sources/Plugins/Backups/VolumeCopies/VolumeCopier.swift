@@ -169,7 +169,7 @@ package final class VolumeCopier: Sendable {
             let copy: PausedCopy = try mirror(names, check: check)
             let outcomes = try finish(copy, of: groups, sent: sent, in: PauseRound(check: check))
             if groups.count > 1, let torn = outcomes.values.first(where: { $0.state == .changed }) {
-                throw CommandError(torn.problem ?? "a volume has changed")
+                throw HostError(torn.problem ?? "a volume has changed")
             }
             made = (copy, outcomes)
         } catch {

@@ -143,7 +143,7 @@ package enum VolumeFrames {
         func read(_ count: Int) throws -> Bytes {
             while buffer.count < count {
                 guard let piece: Bytes = try body() else {
-                    throw CommandError("its agent's answer is cut off")
+                    throw HostError("its agent's answer is cut off")
                 }
                 buffer += piece
             }
@@ -165,7 +165,7 @@ package enum VolumeFrames {
                 let number: UInt8 = try head.readByte("tag")
                 let count: UInt32 = try head.readLittleEndian("length")
                 guard let tag = Tag(rawValue: number), count <= contentBytesMax else {
-                    throw CommandError("its agent's answer is invalid")
+                    throw HostError("its agent's answer is invalid")
                 }
                 let content: Bytes = try read(Int(count))
                 switch tag {

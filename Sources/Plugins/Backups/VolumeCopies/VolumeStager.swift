@@ -144,7 +144,7 @@ package final class VolumeStager: Sendable {
             switch try events() {
             case .data(let piece)?: return piece
             case nil: return nil
-            case .begin?, .end?: throw CommandError("the stream is not one archive")
+            case .begin?, .end?: throw HostError("the stream is not one archive")
             }
         }
     }
@@ -161,7 +161,7 @@ package final class VolumeStager: Sendable {
     private func staging<Value>(
         _ name: String, _ body: (_ work: String, _ target: String, DiskClaim) throws -> Value
     ) throws -> Value {
-        guard try place(of: name) == .absent else { throw CommandError("\(name) exists already") }
+        guard try place(of: name) == .absent else { throw HostError("\(name) exists already") }
         let entry: String = ".\(UInt64.random(in: 0 ... .max))"
         let work: String = "\(staged.path)/\(entry)"
         unpacking.withLock { _ = $0.insert(entry) }

@@ -96,16 +96,16 @@ enum VolumeStream {
             defer { timer.cancel() }
             do { return try blockOn(body) } catch {
                 connection.close()
-                if isLate.withLock({ $0 }) { throw CommandError("no answer in \(seconds) s") }
-                throw error as? CommandError ?? CommandError("the transfer broke off: \(error)")
+                if isLate.withLock({ $0 }) { throw HostError("no answer in \(seconds) s") }
+                throw error as? HostError ?? HostError("the transfer broke off: \(error)")
             }
         }
         let closer = Closer(connection)
         let response: HTTPStreamingResponse = try step(seconds: answerSeconds) {
             let response = try await connection.streaming(HTTPClientRequest(target: target))
             guard response.status != 200 else { return response }
-            if response.status == 404 { throw CommandError("its agent is older than 0.3") }
-            throw CommandError((try await response.next() ?? []).readable)
+            if response.status == 404 { throw HostError("its agent is older than 0.3") }
+            throw HostError((try await response.next() ?? []).readable)
         }
         return {
             try withExtendedLifetime(closer) {

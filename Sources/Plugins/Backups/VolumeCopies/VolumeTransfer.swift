@@ -139,7 +139,7 @@ package enum VolumeTransfer {
         node: String, _ request: CopyRequest, through directory: DataDirectory
     ) throws -> VolumeEvent.Source {
         guard NameRules.dnsSubdomain(node).isEmpty else {
-            throw CommandError("no node has this name")
+            throw HostError("no node has this name")
         }
         func open(_ request: CopyRequest) throws -> BackupFile.Source {
             try VolumeStream.open(

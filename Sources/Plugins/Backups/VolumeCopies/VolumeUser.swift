@@ -76,12 +76,12 @@ package struct VolumeUser: Sendable {
         ["before", "after"].contains { pod.path("metadata", "annotations", prefix + $0) != nil }
     }
 
-    private mutating func read(_ annotations: JSON?) throws(CommandError) {
+    private mutating func read(_ annotations: JSON?) throws(HostError) {
         func value(_ key: String) -> String? { annotations?[Self.prefix + key]?.stringValue }
-        func duration(_ key: String, _ usual: Duration) throws(CommandError) -> Duration {
+        func duration(_ key: String, _ usual: Duration) throws(HostError) -> Duration {
             guard let text: String = value(key) else { return usual }
             guard let time = Duration(parsing: text), time > .zero, time <= Self.longest else {
-                throw CommandError("\(Self.prefix)\(key) must be a time of up to 5m, such as 30s")
+                throw HostError("\(Self.prefix)\(key) must be a time of up to 5m, such as 30s")
             }
             return time
         }
@@ -90,9 +90,9 @@ package struct VolumeUser: Sendable {
         let container: String =
             value("container") ?? containers.first { !$0.volumes.isEmpty }?.name ?? ""
         guard value("container") == nil || containers.contains(where: { $0.name == container })
-        else { throw CommandError("\(Self.prefix)container names no container of the pod") }
+        else { throw HostError("\(Self.prefix)container names no container of the pod") }
         let (name, uid): (String, String) = (name, uid)
-        func hook(_ moment: String) throws(CommandError) -> Hook? {
+        func hook(_ moment: String) throws(HostError) -> Hook? {
             guard let text: String = value(moment) else { return nil }
             var command: [String] = ["/bin/sh", "-c", text]
             let words: [JSON] = (try? JSON.parse(Bytes(text.utf8)))?.arrayValue ?? []
@@ -100,7 +100,7 @@ package struct VolumeUser: Sendable {
             if !words.isEmpty || text.hasPrefix("[\"") {
                 command = words.compactMap(\.stringValue)
                 guard !words.isEmpty, command.count == words.count else {
-                    throw CommandError("\(Self.prefix)\(moment) is not a JSON array of strings")
+                    throw HostError("\(Self.prefix)\(moment) is not a JSON array of strings")
                 }
             }
             return Hook(

@@ -9,5 +9,5 @@ package func waitUntil(_ problem: String, seconds: UInt64, _ condition: () throw
         if (try? condition()) == true { return }
         try blockOn { try await Task.sleep(for: .milliseconds(100)) }
     }
-    guard try condition() else { throw CommandError("\(problem) after \(seconds) s") }
+    guard try condition() else { throw HostError("\(problem) after \(seconds) s") }
 }

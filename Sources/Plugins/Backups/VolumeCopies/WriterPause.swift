@@ -84,7 +84,7 @@ package final class WriterPause {
         while unsafe read(watchdog, &greeting, 1) < 0, errno == EINTR {}
         guard greeting == 0x0a else {
             end()
-            throw CommandError("the watchdog of the pause does not start")
+            throw HostError("the watchdog of the pause does not start")
         }
     }
 

@@ -21,11 +21,11 @@ extension ContainerdFiles {
         let damage: String = "a database of containerd in \(data) is damaged"
         // A new containerd would not know these containers, and their pods would run twice.
         guard !hasShims else {
-            throw CommandError("\(damage), and its containers still run; reboot the host")
+            throw HostError("\(damage), and its containers still run; reboot the host")
         }
         let places: [String] = (1...Self.copiesMax).map { "\(data).damaged-\($0)" }
         guard let place: String = places.first(where: { !Files.exists($0) }) else {
-            throw CommandError("\(damage) once more; check the disk, and delete \(data).damaged-*")
+            throw HostError("\(damage) once more; check the disk, and delete \(data).damaged-*")
         }
         try Files.rename(data, to: place)
         try Files.replace(recoveryNotice, with: Bytes(place.utf8))

@@ -19,7 +19,7 @@ package final class Ledger<Entry: LedgerEntry>: Sendable {
             let path: String = directory + "/" + uid
             let bytes: Bytes = try Files.read(path, bytesMax: .max)
             guard let json = try? JSON.parse(bytes), json["format"] == 1 else {
-                throw CommandError(
+                throw HostError(
                     "\(path) is damaged or of a later release; to go on without it, remove it and"
                         + " reboot the host")
             }

@@ -36,7 +36,7 @@ struct AgentCommand: HostCommand {
         try await runSupervised { link in
             let hostFiles: StoredHost = directory.load()
             guard try hostFiles.layout.nodes.contains(node) else {
-                throw CommandError("\(node) is no node of \(directory.path)")
+                throw HostError("\(node) is no node of \(directory.path)")
             }
             let (stop, hurry) = (StopLatch(), StopLatch())
             let wasSignalled = Locked(false)

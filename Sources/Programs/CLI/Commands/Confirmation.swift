@@ -13,14 +13,14 @@ func agrees(_ question: String) -> Bool {
 }
 
 /// Throws unless the user agrees to continue.
-func requireConfirmation() throws(CommandError) {
+func requireConfirmation() throws(HostError) {
     guard agrees("Continue?") else {
-        throw CommandError("not confirmed, so nothing was changed; --yes skips the question")
+        throw HostError("not confirmed, so nothing was changed; --yes skips the question")
     }
 }
 
 /// Lists the volumes and backups that go with a data directory, and throws unless the user agrees.
-func confirmDeletion(of directory: DataDirectory) throws(CommandError) {
+func confirmDeletion(of directory: DataDirectory) throws(HostError) {
     // Damaged files must not make a cluster impossible to delete.
     let losses: [String]
     do { losses = try ResetLosses.lines(in: directory.load()) } catch {

@@ -14,12 +14,12 @@ package func forEachImage(
     for operand in distinct {
         do { try await body(operand) } catch {
             guard distinct.count > 1 else { throw error }
-            reportError(CommandError(wrapping: error))
+            reportError(HostError(wrapping: error))
             failed.append(operand)
         }
     }
     guard !failed.isEmpty else { return }
-    throw CommandError(
+    throw HostError(
         "\(failed.count) of \(distinct.count) could not be \(done): "
             + failed.joined(separator: ", "))
 }

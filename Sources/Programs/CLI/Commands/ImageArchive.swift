@@ -23,7 +23,7 @@ enum ImageArchive {
         if case .path(let path) = source, path != "-" {
             var status = stat()
             guard unsafe stat(path, &status) == 0, status.st_mode & S_IFMT != S_IFDIR else {
-                throw CommandError("there is no file \(path)")
+                throw HostError("there is no file \(path)")
             }
             // A name such as /dev/stdin means something else to another process.
             if status.st_mode & S_IFMT == S_IFREG, let real: String = Files.resolved(path) {
@@ -41,7 +41,7 @@ enum ImageArchive {
             try await onThread { try InputPath.copy(input, to: copy, named: name) }
         case .engine(let program, let image): try await save(image, with: program, to: path)
         }
-        guard lseek(copy, 0, SEEK_END) > 0 else { throw CommandError("the archive is empty") }
+        guard lseek(copy, 0, SEEK_END) > 0 else { throw HostError("the archive is empty") }
         try await body(path)
     }
 
@@ -61,13 +61,13 @@ enum ImageArchive {
 
     private static func save(_ image: String, with program: String, to path: String) async throws {
         guard let found: String = HostProgram.find(program) else {
-            throw CommandError("--from \(program): there is no such program in PATH")
+            throw HostError("--from \(program): there is no such program in PATH")
         }
         let result: HostProgram.Result = try await HostProgram.run(
             "sh", ["-c", "exec \"$@\" >\"$0\"", path, found, "save", image],
             within: HostProgram.bulkDeadline)
         guard result.status == 0 else {
-            throw CommandError("`\(program) save \(image)` failed: \(result.errorText)")
+            throw HostError("`\(program) save \(image)` failed: \(result.errorText)")
         }
     }
 }

@@ -64,7 +64,7 @@ package struct APIServerFlags {
     package let remarks: [String]
 
     /// Throws for a flag or value that would have no effect, unless a remark says so.
-    package init(arguments: [String], environment: [String: String]) throws(CommandError) {
+    package init(arguments: [String], environment: [String: String]) throws(HostError) {
         let given: Given = try Given(arguments)
         var remarks: [String] = []
         for name in given.values.keys.sorted() {
@@ -72,7 +72,7 @@ package struct APIServerFlags {
                 remarks.append("--\(name) is ignored: \(reason)")
             } else if let only: String = Self.fixed[name] {
                 guard given[name] != only else { continue }
-                throw CommandError("--\(name) can only be \(only), not \(given[name] ?? "")")
+                throw HostError("--\(name) can only be \(only), not \(given[name] ?? "")")
             }
         }
         var process: TestServerProcess = try Self.server(given)
@@ -81,7 +81,7 @@ package struct APIServerFlags {
         if let text: String = environment[Self.nodesVariable], !text.isEmpty {
             let most: Int = ClusterShape.simulatedNodesMax
             guard let count = Int(text), (0...most).contains(count) else {
-                throw CommandError("\(Self.nodesVariable) is 0 to \(most), not \(text)")
+                throw HostError("\(Self.nodesVariable) is 0 to \(most), not \(text)")
             }
             process.nodeCount = count
         }
@@ -92,16 +92,16 @@ package struct APIServerFlags {
         accessPrefixes.contains { name.hasPrefix($0) }
     }
 
-    private static func server(_ given: Given) throws(CommandError) -> TestServerProcess {
+    private static func server(_ given: Given) throws(HostError) -> TestServerProcess {
         let store = ExternalStore(
             endpoints: given.list("etcd-servers"), authorityPath: given["etcd-cafile"],
             certificatePath: given["etcd-certfile"], keyPath: given["etcd-keyfile"])
-        guard !store.endpoints.isEmpty else { throw CommandError("--etcd-servers is needed") }
+        guard !store.endpoints.isEmpty else { throw HostError("--etcd-servers is needed") }
         let base: String? = given["cert-dir"].map { $0 + "/apiserver" }
         guard let certificate: String = given["tls-cert-file"] ?? base.map({ $0 + ".crt" }),
             let key: String = given["tls-private-key-file"] ?? base.map({ $0 + ".key" })
         else {
-            throw CommandError(
+            throw HostError(
                 "--cert-dir, or --tls-cert-file and --tls-private-key-file, is needed")
         }
         var process = TestServerProcess(store: store, certificatePath: certificate, keyPath: key)
@@ -109,13 +109,13 @@ package struct APIServerFlags {
         process.tokenKeyPath = given["service-account-signing-key-file"]
         if let host: String = given["bind-address"] {
             guard IPAddress(host) != nil else {
-                throw CommandError("--bind-address: \(host) is not an IP address")
+                throw HostError("--bind-address: \(host) is not an IP address")
             }
             process.host = host
         }
         if let text: String = given["secure-port"] {
             guard let port = UInt16(text), port > 0 else {
-                throw CommandError("--secure-port is 1 to 65535, not \(text)")
+                throw HostError("--secure-port is 1 to 65535, not \(text)")
             }
             process.port = Int(port)
         }
@@ -124,7 +124,7 @@ package struct APIServerFlags {
             guard NetworkOptions.serviceRange(ipv4) != nil,
                 ipv6.map({ IPv6Ranges.serviceRange($0) != nil }) ?? true
             else {
-                throw CommandError(
+                throw HostError(
                     "--service-cluster-ip-range is an IPv4 range of /12 to /28, which an IPv6"
                         + " range may follow, not \(text)")
             }
@@ -135,25 +135,25 @@ package struct APIServerFlags {
 
     private static func disabledAdmission(
         _ given: Given, _ remarks: inout [String]
-    ) throws(CommandError) -> Set<AdmissionSwitch> {
+    ) throws(HostError) -> Set<AdmissionSwitch> {
         let disabled: [String] = given.list("disable-admission-plugins")
         for name in given.list("enable-admission-plugins") {
             guard !disabled.contains(name) else {
-                throw CommandError("the admission plugin \(name) is both enabled and disabled")
+                throw HostError("the admission plugin \(name) is both enabled and disabled")
             }
             guard AdmissionSwitch(rawValue: name) != nil || AdmissionSwitch.alwaysOn.contains(name)
-            else { throw CommandError("--enable-admission-plugins: Martlet has no \(name)") }
+            else { throw HostError("--enable-admission-plugins: Martlet has no \(name)") }
         }
         for name in disabled where AdmissionSwitch(rawValue: name) == nil {
             guard !AdmissionSwitch.alwaysOn.contains(name) else {
-                throw CommandError("--disable-admission-plugins: \(name) cannot be turned off")
+                throw HostError("--disable-admission-plugins: \(name) cannot be turned off")
             }
             remarks.append("--disable-admission-plugins: Martlet has no \(name)")
         }
         return Set(disabled.compactMap(AdmissionSwitch.init))
     }
 
-    private static func access(_ given: Given) throws(CommandError) -> AccessOptions {
+    private static func access(_ given: Given) throws(HostError) -> AccessOptions {
         let flags: [GivenFlag] = given.values.filter { isAccessFlag($0.key) }.flatMap {
             name, values in
             (name == "authorization-mode" ? [values.joined(separator: ",")] : values)
@@ -162,7 +162,7 @@ package struct APIServerFlags {
         do {
             return try HostConfiguration.resolve(.server, flags).specification.kubernetes.access
         } catch {
-            throw CommandError("\(error)")
+            throw HostError("\(error)")
         }
     }
 
@@ -170,7 +170,7 @@ package struct APIServerFlags {
     private struct Given {
         private(set) var values: [String: [String]] = [:]
 
-        init(_ arguments: [String]) throws(CommandError) {
+        init(_ arguments: [String]) throws(HostError) {
             // envtest's older templates leave empty arguments.
             var rest: ArraySlice<String> = arguments.filter { !$0.isEmpty }[...]
             while let argument: String = rest.popFirst() {
@@ -178,15 +178,15 @@ package struct APIServerFlags {
                     .split(separator: "=", maxSplits: 1, omittingEmptySubsequences: false)
                 let name = String(parts[0])
                 guard argument.hasPrefix("-"), !name.isEmpty else {
-                    throw CommandError("\(argument) is not a flag")
+                    throw HostError("\(argument) is not a flag")
                 }
                 guard
                     handled.contains(name) || isAccessFlag(name) || ignored[name] != nil
                         || fixed[name] != nil
-                else { throw CommandError("--\(name) is not supported; --help lists the flags") }
+                else { throw HostError("--\(name) is not supported; --help lists the flags") }
                 let attached: String? = parts.count == 2 ? String(parts[1]) : nil
                 guard let value = attached ?? (switches.contains(name) ? "true" : rest.popFirst())
-                else { throw CommandError("--\(name) needs a value") }
+                else { throw HostError("--\(name) needs a value") }
                 if !value.isEmpty { values[name, default: []].append(value) }
             }
         }

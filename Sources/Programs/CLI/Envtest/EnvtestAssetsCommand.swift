@@ -44,7 +44,7 @@ struct EnvtestAssetsCommand: ReportingCommand {
         let isMartlet: Bool =
             target == program || target.split(separator: "/").last?.hasPrefix("martlet") == true
         guard isMartlet, Files.linkTarget(path) != nil else {
-            throw CommandError(
+            throw HostError(
                 "\(path) is not a link to martlet: remove it, or name another folder")
         }
     }

@@ -33,7 +33,7 @@ package struct BareCommand {
     /// Adds the flags of the host's last start to a bare command or one with `--rejoin`, or else
     /// the package's configuration file: defaults would shorten the history and turn auditing off.
     /// `others` are the words that are no flags of the command.
-    func complete(_ sources: inout FlagSources, others: [String]) throws(CommandError) {
+    func complete(_ sources: inout FlagSources, others: [String]) throws(HostError) {
         guard let role = HostRole(rawValue: sources.command.rawValue),
             resumesHost(role, sources, others: others)
         else { return }

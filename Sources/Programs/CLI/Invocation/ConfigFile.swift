@@ -12,7 +12,7 @@ struct ConfigFile {
 
     /// Throws for a key that the command lacks, and for a value of the wrong form that no
     /// other source overrides.
-    static func read(_ path: String, among sources: FlagSources) throws(CommandError)
+    static func read(_ path: String, among sources: FlagSources) throws(HostError)
         -> FlagSources.File
     {
         // The flags that only `start` has say which sources to read.
@@ -22,7 +22,7 @@ struct ConfigFile {
         var (flags, names): ([GivenFlag], Set<String>) = ([], [])
         for member in members {
             guard let setting = file.table[member.key], setting.name != "config" else {
-                throw CommandError(
+                throw HostError(
                     "\(path): unknown key \"\(member.key)\"; see `martlet help \(command)`")
             }
             let name: String = member.key == setting.alias ? setting.name : member.key
@@ -34,12 +34,12 @@ struct ConfigFile {
         return FlagSources.File(flags, alsoStating: names)
     }
 
-    private func flags(_ name: String, _ value: JSON, written: ConfigNode?) throws(CommandError)
+    private func flags(_ name: String, _ value: JSON, written: ConfigNode?) throws(HostError)
         -> [GivenFlag]
     {
         if table[name]?.form == .toggle || table[name]?.form == .invertible {
             guard let isOn = value.boolValue else {
-                throw CommandError("\(path): \(name) must be true or false")
+                throw HostError("\(path): \(name) must be true or false")
             }
             return (isOn ? name : table.opposite(of: name)).map { [GivenFlag(name: $0)] } ?? []
         }
@@ -51,7 +51,7 @@ struct ConfigFile {
         }
         guard !texts.contains("") else {
             let wanted: String = isList ? "a list of strings" : "one string or integer"
-            throw CommandError("\(path): \(name) must be \(wanted)")
+            throw HostError("\(path): \(name) must be \(wanted)")
         }
         return texts.map { GivenFlag(name: name, value: $0) }
     }
@@ -62,16 +62,16 @@ struct ConfigFile {
         value.stringValue ?? (try? written?.text()) ?? value.intValue?.description ?? ""
     }
 
-    private func contents() throws(CommandError) -> (JSONObject, [ConfigNode.Member]) {
+    private func contents() throws(HostError) -> (JSONObject, [ConfigNode.Member]) {
         let (bytes, json): (Bytes, JSON)
         do {
             bytes = try Files.read(path)
             json = try ConfigDocument.parse(bytes)
         } catch {
-            throw CommandError("--config \(path): \(CommandError(wrapping: error).message)")
+            throw HostError("--config \(path): \(HostError(wrapping: error).message)")
         }
         guard let members = json.isNull ? JSONObject() : json.objectValue else {
-            throw CommandError("\(path): expected lines of the form \"flag: value\"")
+            throw HostError("\(path): expected lines of the form \"flag: value\"")
         }
         // Some JSON is not YAML 1.1. Its numbers have only one spelling.
         return (members, (try? ConfigNode.parse(bytes, path: path).members()) ?? [])

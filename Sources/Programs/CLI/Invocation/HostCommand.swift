@@ -61,11 +61,11 @@ extension HostConfiguration {
 
 extension HostSpecification {
     /// Takes the parent's value out of the environment, so that no further program inherits it.
-    static func takeHandedOver() throws(CommandError) -> HostSpecification? {
+    static func takeHandedOver() throws(HostError) -> HostSpecification? {
         guard let text: String = Kubeconfig.variable(variable) else { return nil }
         unsafe unsetenv(variable)
         do { return try HostSpecification(decoding: Bytes(text.utf8)) } catch {
-            throw CommandError("\(variable): \(error)")
+            throw HostError("\(variable): \(error)")
         }
     }
 }

@@ -22,7 +22,7 @@ package struct KindConfig {
     package init(_ bytes: Bytes, path: String, workingDirectory: String) throws {
         self.workingDirectory = workingDirectory
         do { try read(ConfigNode.parse(bytes, path: path)) } catch { problems.append("\(error)") }
-        guard problems.isEmpty else { throw CommandError(problems.joined(separator: "\n")) }
+        guard problems.isEmpty else { throw HostError(problems.joined(separator: "\n")) }
     }
 
     /// Throws unless every `hostPath` exists, and lies outside the cluster's data directory.
@@ -33,14 +33,14 @@ package struct KindConfig {
             let path: String = entry.mount.hostPath
             guard let real: String = try resolve(path) else {
                 let text: String = "the hostPath \(path) does not exist; create it first"
-                throw CommandError(entry.source.fault(text).description)
+                throw HostError(entry.source.fault(text).description)
             }
             guard let data = try resolve(dataDir), real.pathParts.starts(with: data.pathParts)
             else { continue }
             let text: String =
                 "the hostPath \(path) is in the data directory, and would be deleted with the"
                 + " cluster; move it elsewhere"
-            throw CommandError(entry.source.fault(text).description)
+            throw HostError(entry.source.fault(text).description)
         }
     }
 

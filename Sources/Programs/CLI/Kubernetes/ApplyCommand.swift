@@ -49,7 +49,7 @@ struct ApplyCommand: ReportingCommand {
                 return remark.isEmpty ? "" : "\(remark) (\(path))"
             }
             let first: String = remarks.first { !$0.isEmpty } ?? ""
-            throw CommandError("nothing was applied: \(refusal)\(first)")
+            throw HostError("nothing was applied: \(refusal)\(first)")
         }
     }
 
@@ -61,7 +61,7 @@ struct ApplyCommand: ReportingCommand {
             let bytes: Bytes = try path == "-" ? standardInput() : Files.load(path)
             visit(path, bytes)
             do { return try Manifests.parse(bytes) } catch {
-                throw CommandError("\(path): \(ChangeText.printable(error.message))")
+                throw HostError("\(path): \(ChangeText.printable(error.message))")
             }
         }
         var found: [JSON] = []
@@ -79,7 +79,7 @@ struct ApplyCommand: ReportingCommand {
     static func standardInput() throws -> Bytes {
         var bytes: Bytes = []
         while let byte: UInt8 = UInt8(exactly: getchar()) {
-            guard bytes.count < 64 << 20 else { throw CommandError("the input exceeds 64 MiB") }
+            guard bytes.count < 64 << 20 else { throw HostError("the input exceeds 64 MiB") }
             bytes.append(byte)
         }
         return bytes

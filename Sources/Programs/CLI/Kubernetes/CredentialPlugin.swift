@@ -18,7 +18,7 @@ struct CredentialPlugin {
         let hasTerminal: Bool = isatty(STDIN_FILENO) == 1 && isatty(STDERR_FILENO) == 1
         let mode: String? = json["interactiveMode"]?.stringValue
         guard hasTerminal || mode != "Always" else {
-            throw CommandError("credential plugin \(command) needs a terminal")
+            throw HostError("credential plugin \(command) needs a terminal")
         }
         let isInteractive: Bool = hasTerminal && mode != "Never"
         var spec: JSON = ["interactive": .bool(isInteractive)]
@@ -40,7 +40,7 @@ struct CredentialPlugin {
             let hint: String? = result.status == 127 ? json["installHint"]?.stringValue : nil
             let cause: String =
                 result.status == 0 ? "it printed no ExecCredential" : "exit code \(result.status)"
-            throw CommandError(
+            throw HostError(
                 "credential plugin \(command) failed: "
                     + (result.errorText.isEmpty ? cause : result.errorText)
                     + (hint.map { "\n" + $0 } ?? ""))

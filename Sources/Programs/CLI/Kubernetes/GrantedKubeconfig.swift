@@ -17,7 +17,7 @@ package struct GrantedKubeconfig {
         let address: String = published?.url(for: server) ?? server
         guard server.hasPrefix("https://"), let url = ServerURL(address, defaultScheme: "https")
         else {
-            throw CommandError(
+            throw HostError(
                 "clients send no token to \(server); use a context with the cluster's https address"
             )
         }

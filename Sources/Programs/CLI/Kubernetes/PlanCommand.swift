@@ -86,10 +86,10 @@ struct PlanCommand: ReportingCommand {
             "POST", "/martlet/v1/plan", query, body: list.bytes())
         // A server of release 0.3 would plan a plain apply instead.
         if report["warnings"] == nil, delete || fieldManager != nil || helmRelease != nil {
-            throw CommandError("the server is too old for this kind of plan")
+            throw HostError("the server is too old for this kind of plan")
         }
         if strict, report["findings"] == nil {
-            throw CommandError("the server is too old for --strict: it reports no findings")
+            throw HostError("the server is too old for --strict: it reports no findings")
         }
         output.print(report) { Self.lines(report).map(ChangeText.printable) }
         if report["settles"] != true || strict && report["findings"]?[0] != nil {
@@ -106,14 +106,14 @@ struct PlanCommand: ReportingCommand {
             guard let program = HostProgram.find(name) else { continue }
             let built = try await HostProgram.run(program, [verb, "--", folder])
             guard built.status == 0 else {
-                throw CommandError(
+                throw HostError(
                     "\(name) \(verb) failed: \(ChangeText.printable(built.errorText))")
             }
             do { return try Manifests.parse(built.output) } catch {
-                throw CommandError("\(folder): \(ChangeText.printable(error.message))")
+                throw HostError("\(folder): \(ChangeText.printable(error.message))")
             }
         }
-        throw CommandError("-k needs kubectl or kustomize, and neither is installed")
+        throw HostError("-k needs kubectl or kustomize, and neither is installed")
     }
 
     private static func lines(ofFinding finding: JSON) -> [String] {

@@ -13,20 +13,20 @@ package struct PublishedAPI {
     private let port: UInt16?
 
     /// Nil outside the image, where the variable is not set.
-    static func fromEnvironment() throws(CommandError) -> PublishedAPI? {
+    static func fromEnvironment() throws(HostError) -> PublishedAPI? {
         let usual: String? = ContainerImage.isInside ? "127.0.0.1" : nil
         guard let text: String = Kubeconfig.variable(variable) ?? usual else { return nil }
         return try PublishedAPI(text)
     }
 
     /// Takes `PORT`, `HOST` or `HOST:PORT`, and so the output of `docker port`.
-    package init(_ text: String) throws(CommandError) {
+    package init(_ text: String) throws(HostError) {
         var line = String(text.prefix { !$0.isNewline })
         if line.allSatisfy(\.isNumber) { line = "127.0.0.1:" + line }
         let ipv6: String? = ["[::]", "[::1]"].first(where: line.hasPrefix)
         if let ipv6 { line = "localhost" + line.dropFirst(ipv6.count) }
         guard let address = ServerAddress(url: line), !line.contains("/") else {
-            throw CommandError("\(Self.variable) is PORT, HOST or HOST:PORT, not \(text)")
+            throw HostError("\(Self.variable) is PORT, HOST or HOST:PORT, not \(text)")
         }
         host = ipv6 != nil ? "[::1]" : address.host == "0.0.0.0" ? "127.0.0.1" : address.host
         port = line.contains(":") ? address.port : nil

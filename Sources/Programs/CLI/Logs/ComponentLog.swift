@@ -50,7 +50,7 @@ package struct ComponentLog: Sendable {
     {
         guard let name else { return all.filter(\.isMartlet) }
         if let found = all.first(where: { $0.name == name }) { return [found] }
-        throw CommandError(
+        throw HostError(
             "the cluster has no component \"\(ChangeText.printable(name))\"; it has "
                 + all.map(\.name).joined(separator: ", ") + ". For a pod, use `kubectl logs`")
     }

@@ -24,7 +24,7 @@ package struct KubeconfigEntries {
     /// nothing else has, here or in the other files.
     package func freeName(
         for name: String, owner: String, besides others: [JSON] = []
-    ) throws(CommandError) -> String {
+    ) throws(HostError) -> String {
         let candidates: [String] = [name, "martlet-" + name].filter { candidate in
             ([json] + others).allSatisfy { file in
                 Self.sections.allSatisfy { section in
@@ -37,7 +37,7 @@ package struct KubeconfigEntries {
         let present: [String?] = Self.entries("context", of: json).map { $0["name"]?.stringValue }
         guard let free = candidates.first(where: { present.contains($0) }) ?? candidates.first
         else {
-            throw CommandError("it uses the names \(name) and martlet-\(name) for other clusters")
+            throw HostError("it uses the names \(name) and martlet-\(name) for other clusters")
         }
         return free
     }

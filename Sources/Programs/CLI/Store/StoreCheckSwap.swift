@@ -32,7 +32,7 @@ struct StoreCheckSwap: ReportingCommand {
         obstacles += check.obstacles
         for note in check.notes { say("note: \(note)") }
         for obstacle in obstacles { say("obstacle: \(obstacle)") }
-        guard obstacles.isEmpty else { throw CommandError("this member cannot be swapped yet") }
+        guard obstacles.isEmpty else { throw HostError("this member cannot be swapped yet") }
         say("this member can be swapped")
     }
 

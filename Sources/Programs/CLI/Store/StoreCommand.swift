@@ -103,7 +103,7 @@ struct StorePut: StoreClientCommand {
             }
         }
         guard written == lines else {
-            throw CommandError("\(lines - written) of \(counted(lines, "line")) failed")
+            throw HostError("\(lines - written) of \(counted(lines, "line")) failed")
         }
     }
 
@@ -128,7 +128,7 @@ struct StoreDelete: StoreClientCommand {
         let answer = try await store.transaction(
             TransactionRequest(success: [.deleteRange(request)]))
         guard case .deleteRange(let deleted) = answer.responses.first else {
-            throw CommandError("the store gave no answer to the delete")
+            throw HostError("the store gave no answer to the delete")
         }
         print(deleted.deleted)
     }

@@ -54,7 +54,7 @@ extension StoreConnection {
                 print("\(name(at: index)): \(status.message)")
             }
         }
-        if failures > 0 { throw CommandError("\(failures) of \(endpoints.count) \(failed)") }
+        if failures > 0 { throw HostError("\(failures) of \(endpoints.count) \(failed)") }
     }
 
     private func statuses(

@@ -8,11 +8,11 @@ import Supervisor
 
 extension StoreConnection {
     /// The error for people. If no member took the call, it has the reason of each.
-    func explained(_ error: any Error) async -> CommandError {
-        let plain = CommandError(wrapping: error)
+    func explained(_ error: any Error) async -> HostError {
+        let plain = HostError(wrapping: error)
         let isRefusal: Bool = [StoreError.outOfService.message, GRPCStatus.tryElsewhere.message]
             .contains(plain.message)
-        return isRefusal ? CommandError(await refusals()) : plain
+        return isRefusal ? HostError(await refusals()) : plain
     }
 
     /// Why each endpoint serves no calls.
@@ -31,11 +31,11 @@ extension StoreConnection {
     }
 }
 
-extension CommandError {
+extension HostError {
     /// The file is written, but a job that saves every night must not take it for a current one.
     static func possiblyBehind(_ file: String, from endpoint: GRPCChannel.Endpoint) -> Self {
-        CommandError(
+        HostError(
             "\(file) is saved, but possibly behind: it is the copy of \(endpoint.address), which no"
-                + " quorum has confirmed, and may lack acknowledged writes", exitCode: 3)
+                + " quorum has confirmed, and may lack acknowledged writes", kind: .incomplete)
     }
 }

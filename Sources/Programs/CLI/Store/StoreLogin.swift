@@ -12,10 +12,10 @@ enum StoreLogin {
     static func token(
         _ user: String?, _ endpoints: [GRPCChannel.Endpoint], _ tls: TLSClientOptions?,
         _ group: any EventLoopGroup
-    ) async throws(CommandError) -> String? {
+    ) async throws(HostError) -> String? {
         guard let user else { return nil }
         guard let colon = user.firstIndex(of: ":"), colon > user.startIndex else {
-            throw CommandError("bad --user: it is NAME:PASSWORD")
+            throw HostError("bad --user: it is NAME:PASSWORD")
         }
         let request = PasswordRequest(
             name: Bytes(user[..<colon].utf8), password: Bytes(user[colon...].dropFirst().utf8)
@@ -24,16 +24,16 @@ enum StoreLogin {
         defer { channel.close() }
         switch await channel.call("/etcdserverpb.Auth/Authenticate", request, seconds: 10) {
         case .failure(GRPCStatus.tryElsewhere):
-            throw CommandError(
+            throw HostError(
                 "login: \(await StoreConnection.refusals(of: endpoints, tls, group)); a member"
                     + " without a quorum admits only the role root, with the right password"
             )
-        case .failure(let status): throw CommandError("login: \(status.message)")
+        case .failure(let status): throw HostError("login: \(status.message)")
         case .success(let response):
             do throws(DecodingFailure) {
                 return try AuthenticateResponse(protobuf: response).token
             } catch {
-                throw CommandError("login: \(error)")
+                throw HostError("login: \(error)")
             }
         }
     }

@@ -137,28 +137,28 @@ struct StoreTransferLeader: StoreClientCommand {
         if let member { target = String(try await connection.member(member).id, radix: 16) }
         let leader: Bytes = try await connection.channel
             .call(AdminService.transferLeadershipPath, Bytes(target.utf8), seconds: 60)
-            .mapError { CommandError($0.message) }.get()
+            .mapError { HostError($0.message) }.get()
         let name = try await connection.member(String(decoding: leader, as: UTF8.self)).name
         print("\(name) leads")
     }
 }
 
 /// A member that is not in the cluster yet.
-private func newMember(_ name: String, _ address: String) throws(CommandError) -> ReplicaMember {
+private func newMember(_ name: String, _ address: String) throws(HostError) -> ReplicaMember {
     guard let parsed = PeerAddress(address) else {
-        throw CommandError("bad address \(address): it is HOST:PORT")
+        throw HostError("bad address \(address): it is HOST:PORT")
     }
     return ReplicaMember(id: 0, name: name, peerHost: parsed.host, peerPort: parsed.port)
 }
 
 extension StoreConnection {
     /// Asks for a change of the members. Answers the id that it is about, in hexadecimal digits.
-    func change(_ request: MemberRequest) async throws(CommandError) -> String {
+    func change(_ request: MemberRequest) async throws(HostError) -> String {
         switch await channel.call(AdminService.changeMembersPath, request.encoded(), seconds: 60) {
         case .success(let answer): return String(decoding: answer, as: UTF8.self)
         case .failure(let status):
             guard status.code == .unavailable, await hasTakenEffect(request) else {
-                throw CommandError(status.message)
+                throw HostError(status.message)
             }
             return ""
         }
@@ -189,7 +189,7 @@ extension StoreConnection {
     func member(_ text: String) async throws -> Member {
         let members = try await store.status().members
         guard let found = MemberReference(text).find(in: members) else {
-            throw CommandError("there is no member \(text)")
+            throw HostError("there is no member \(text)")
         }
         return found
     }

@@ -33,7 +33,7 @@ struct StoreMemberReplace: ReportingCommand {
             case .failure(let status): refusal = status
             }
             guard patience > 0, refusal.code == .failedPrecondition else {
-                throw CommandError("\(reference.name) is not replaced: \(refusal.message)")
+                throw HostError("\(reference.name) is not replaced: \(refusal.message)")
             }
             patience -= 1
             try await Task.sleep(for: .milliseconds(200))

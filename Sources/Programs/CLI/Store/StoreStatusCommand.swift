@@ -23,12 +23,12 @@ struct StoreStatusCommand: ReportingCommand {
         for remark in overview.remarks where output.isText { say(ChangeText.printable(remark)) }
         guard overview.named.contains(where: { $0.failure == nil }) else {
             if let reason: String = overview.named.first(where: \.isRefused)?.failure {
-                throw CommandError(
+                throw HostError(
                     "the store refuses: \(ChangeText.printable(reason)); with authentication"
                         + " on, give --user")
             }
             let isUp: Bool = overview.named.contains(where: \.isOutOfService)
-            throw CommandError(isUp ? "no replica is in service" : "no replica answers")
+            throw HostError(isUp ? "no replica is in service" : "no replica answers")
         }
         // Scripts take every line of a healthy store's standard output for a row.
         say(overview.summary, to: 2)

@@ -53,9 +53,9 @@ struct Conversion {
             // Such as a port in use, which a restart may cure.
             throw failure
         } catch {
-            throw CommandError(
+            throw HostError(
                 "etcd's data in \(path) is not converted: \(error)",
-                exitCode: FatalExit.foreignDirectory.rawValue)
+                kind: .foreignDirectory)
         }
     }
 
@@ -68,7 +68,7 @@ struct Conversion {
     }
 
     private static func refuse(_ obstacles: [String]) throws {
-        if !obstacles.isEmpty { throw CommandError(obstacles.joined(separator: "\n")) }
+        if !obstacles.isEmpty { throw HostError(obstacles.joined(separator: "\n")) }
     }
 
     /// Returns whether the conversion is finished.
@@ -98,7 +98,7 @@ struct Conversion {
             try directory.write(layout(others + [known.own], isBootstrapped: true))
         case .leave:
             try folder.remove()
-            throw CommandError("this member was removed from its cluster")
+            throw HostError("this member was removed from its cluster")
         case .discard:
             log.info("another member's data has changed; comparing the logs again")
             try folder.remove()
@@ -181,7 +181,7 @@ struct Conversion {
                 "etcd's databases have diverged: \(other.shownName) comes to revision"
                 + " \(report.revision), and this member to \(contents.revision)"
             guard report.revision < contents.revision else {
-                throw CommandError("\(difference); start etcd again, and replace this member")
+                throw HostError("\(difference); start etcd again, and replace this member")
             }
             log.warning("\(difference), which is taken")
         }
@@ -193,7 +193,7 @@ struct Conversion {
 
     private func begin(_ plan: SwapPlan) throws {
         if let own = plan.cluster.member(survey.memberID), own.name != member.options.name {
-            throw CommandError(SwapMembers.mismatch(own))
+            throw HostError(SwapMembers.mismatch(own))
         }
         var layout: ClusterLayout = layout(plan.cluster.members, isBootstrapped: false)
         let target: String = directory.replicaPath(try member.own(in: layout).number)

@@ -54,9 +54,9 @@ struct EtcdFilesNote {
         } catch {
             problem = "cannot tell whether etcd has run on \(directory.path) (\(error))"
         }
-        throw CommandError(
+        throw HostError(
             "\(problem); to go on with Martlet's data, move member away; \(anew)",
-            exitCode: FatalExit.foreignDirectory.rawValue)
+            kind: .foreignDirectory)
     }
 
     private func matches(_ note: String) throws -> Bool {

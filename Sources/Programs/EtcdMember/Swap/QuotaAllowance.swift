@@ -49,11 +49,11 @@ package struct QuotaAllowance {
     }
 
     /// Returns the quota that holds for the flag's value, and logs it if it differs. 0 is none.
-    package func added(to quota: UInt64, _ log: Logger) throws(CommandError) -> UInt64 {
+    package func added(to quota: UInt64, _ log: Logger) throws(HostError) -> UInt64 {
         guard quota > 0, Files.exists(path) else { return quota }
         let words: [Substring] = try Files.loadText(path).split(whereSeparator: \.isWhitespace)
         guard words.count == 2, let before = UInt64(words[0]), let after = UInt64(words[1]) else {
-            throw CommandError("\(path) is damaged; delete it, and raise the quota instead")
+            throw HostError("\(path) is damaged; delete it, and raise the quota instead")
         }
         let bytes: UInt64 = Self.bytes(quota: quota, before: before, after: after)
         if bytes > 0 { log.info(Self.note(quota: quota, bytes: bytes)) }

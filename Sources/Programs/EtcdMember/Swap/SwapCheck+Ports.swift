@@ -34,7 +34,7 @@ extension SwapCheck {
                 let text: String = try Files.loadText(path)
                 guard name != "key-file" else { continue }
                 let all: [String] = CertificateFiles.certificates(in: text)
-                guard !all.isEmpty else { throw CommandError("\(path) has no certificate in PEM") }
+                guard !all.isEmpty else { throw HostError("\(path) has no certificate in PEM") }
                 // One valid authority may be enough.
                 let reasons: [String?] = all.prefix(name == "cert-file" ? 1 : .max).map {
                     CertificatePair.invalidity($0, at: .now())
@@ -62,7 +62,7 @@ extension SwapCheck {
         defer { meeting.close() }
         own.peerPort = meeting.ports.first ?? 0
         guard case .failure(let error) = meeting.ask([own]).first else { return }
-        throw CommandError(
+        throw HostError(
             "\(member.flags.source("peer-cert-file")): peers would refuse it (\(error)); it must"
                 + " come from --peer-trusted-ca-file, and be valid for servers and clients")
     }

@@ -33,7 +33,7 @@ package struct SwapCheck: Sendable {
         let directory: DataDirectory = member.directory
         let etcd = EtcdDirectory(directory.path)
         guard try etcd.isPresent() else {
-            throw CommandError("\(directory.path) holds no data of etcd; check --data-dir")
+            throw HostError("\(directory.path) holds no data of etcd; check --data-dir")
         }
         if unsafe access(directory.path, W_OK | X_OK) != 0 {
             problems.add("cannot write to \(directory.path): \(errnoText(errno))")
@@ -70,7 +70,7 @@ package struct SwapCheck: Sendable {
     /// Returns the bytes that a conversion needs at its peak: a keyspace and two snapshots.
     private mutating func convert(_ etcd: EtcdDirectory, needing bytes: UInt64) throws -> UInt64 {
         if let shortage = try Self.shortage(of: bytes, in: Files.folder(of: scratch)) {
-            throw CommandError("the data is not checked: \(shortage); set TMPDIR to another folder")
+            throw HostError("the data is not checked: \(shortage); set TMPDIR to another folder")
         }
         let folder: String = scratch + "/trial"
         defer { Files.remove(folder) }
@@ -79,7 +79,7 @@ package struct SwapCheck: Sendable {
             try Files.makeDirectories(folder)
             let copy: EtcdDirectory = try etcd.copyingDatabase(to: folder + "/db")
             do { return try copy.convert(try copy.survey(), scratch: folder) } catch {
-                throw CommandError("\(error)".replacing(copy.databasePath, with: etcd.databasePath))
+                throw HostError("\(error)".replacing(copy.databasePath, with: etcd.databasePath))
             }
         }
         let size: String = byteText(contents.bytesInUse)

@@ -42,7 +42,7 @@ struct SwapFolder: Sendable {
     func remove() throws {
         guard try Files.isPresent(path) else { return }
         Files.remove(path)
-        guard try !Files.isPresent(path) else { throw CommandError("cannot remove \(path)") }
+        guard try !Files.isPresent(path) else { throw HostError("cannot remove \(path)") }
         try Files.syncFolder(of: path)
     }
 }

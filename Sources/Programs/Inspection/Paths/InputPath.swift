@@ -58,10 +58,10 @@ package enum InputPath {
         guard input >= 0 else { throw Files.failure("cannot open", name) }
         defer { close(input) }
         guard isatty(input) == 0 else {
-            throw CommandError("\(shown(name)) is a terminal; pipe a file into this command")
+            throw HostError("\(shown(name)) is a terminal; pipe a file into this command")
         }
         guard try Spool.copy(from: (input, shown(name)), to: (file, fileName)) > 0 else {
-            throw CommandError("\(shown(name)) is empty")
+            throw HostError("\(shown(name)) is empty")
         }
     }
 

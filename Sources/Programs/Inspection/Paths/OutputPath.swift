@@ -25,7 +25,7 @@ package struct OutputPath: Sendable, CustomStringConvertible {
             return
         }
         guard isatty(opened) == 0 else {
-            throw CommandError("\(description) is a terminal; name a file, or pipe the output")
+            throw HostError("\(description) is a terminal; name a file, or pipe the output")
         }
         try Self.makePrivate(opened, description)
         (file, stream) = (try Spool.makeGuardedFolder() + "/output", opened)
@@ -35,7 +35,7 @@ package struct OutputPath: Sendable, CustomStringConvertible {
     /// redirection with the user's umask, which usually lets everybody read it.
     package static func makePrivate(
         _ descriptor: Int32 = STDOUT_FILENO, _ name: String = "standard output"
-    ) throws(CommandError) {
+    ) throws(HostError) {
         var status = stat()
         guard unsafe fstat(descriptor, &status) == 0, status.st_mode & S_IFMT == S_IFREG,
             status.st_mode & 0o077 != 0
@@ -46,7 +46,7 @@ package struct OutputPath: Sendable, CustomStringConvertible {
     }
 
     /// Sends the finished file into the pipe, if there is one.
-    package func deliver() throws(CommandError) {
+    package func deliver() throws(HostError) {
         guard let stream else { return }
         let input: Int32 = unsafe open(file, O_RDONLY | O_CLOEXEC)
         guard input >= 0 else { throw Files.failure("cannot read", file) }
@@ -66,9 +66,9 @@ package struct OutputPath: Sendable, CustomStringConvertible {
     }
 
     /// The folder to make or fill for this name, which may be a link.
-    package static func folder(_ name: String) throws(CommandError) -> String {
+    package static func folder(_ name: String) throws(HostError) -> String {
         guard name != "-" else {
-            throw CommandError("a folder cannot go to standard output; write ./- for one named -")
+            throw HostError("a folder cannot go to standard output; write ./- for one named -")
         }
         var path: String = name
         while path.count > 1, path.hasSuffix("/") { path.removeLast() }
@@ -86,8 +86,8 @@ package struct OutputPath: Sendable, CustomStringConvertible {
     }
 
     /// Nil if the name leads to a regular file that can be replaced, or to nothing yet.
-    private static func openStream(_ name: String) throws(CommandError) -> Int32? {
-        guard !name.isEmpty else { throw CommandError("the name of the output file is empty") }
+    private static func openStream(_ name: String) throws(HostError) -> Int32? {
+        guard !name.isEmpty else { throw HostError("the name of the output file is empty") }
         if name == "-" || Spool.leads(name, to: STDOUT_FILENO) {
             let own: Int32 = fcntl(STDOUT_FILENO, F_DUPFD_CLOEXEC, 3)
             guard own >= 0, dup2(STDERR_FILENO, STDOUT_FILENO) >= 0 else {
@@ -102,8 +102,8 @@ package struct OutputPath: Sendable, CustomStringConvertible {
             return nil
         }
         let kind: mode_t = status.st_mode & S_IFMT
-        guard kind != S_IFDIR else { throw CommandError("\(name) is a folder") }
-        guard kind != S_IFBLK else { throw CommandError("\(name) is a disk; name a file") }
+        guard kind != S_IFDIR else { throw HostError("\(name) is a folder") }
+        guard kind != S_IFBLK else { throw HostError("\(name) is a disk; name a file") }
         // The link of a descriptor in /proc may lead to a file that has no name.
         if kind == S_IFREG, Files.identity(linkEnd(name)) == Files.identity(name) { return nil }
         let opened: Int32 = unsafe open(name, O_WRONLY | O_TRUNC | O_NOCTTY | O_CLOEXEC)

@@ -36,7 +36,7 @@ enum Spool {
     /// Copies all of the input, and returns the number of bytes. The names are for errors.
     @discardableResult
     static func copy(from input: (Int32, name: String), to output: (Int32, name: String))
-        throws(CommandError) -> Int
+        throws(HostError) -> Int
     {
         var buffer = Bytes(repeating: 0, count: 1 << 20)
         var total: Int = 0
@@ -46,7 +46,7 @@ enum Spool {
             if count < 0, errno == EINTR { continue }
             guard count > 0 else { throw Files.failure("cannot read", input.name) }
             do { try FileSystem.write(Bytes(buffer[..<count]), to: output.0, output.name) } catch {
-                throw CommandError(error.description)
+                throw HostError(error.description)
             }
             total += count
         }

@@ -20,12 +20,12 @@ enum MemoryLimit {
     static var entryBytes: Int { Int(min(bytes / 8, 256 << 20)) }
 
     /// What the network process may take for connections and for what it compiles from objects.
-    static func networkBytes() throws(CommandError) -> Int {
+    static func networkBytes() throws(HostError) -> Int {
         let name: String = "MARTLET_NETWORK_MEMORY_MIB"
         guard let value = unsafe getenv(name) else { return Int(max(bytes / 4, 256 << 20)) }
         let text = unsafe String(cString: value)
         guard let size = Int(text), (16...1_048_576).contains(size) else {
-            throw CommandError("\(name) must be a number from 16 to 1048576, not \"\(text)\"")
+            throw HostError("\(name) must be a number from 16 to 1048576, not \"\(text)\"")
         }
         return size << 20
     }

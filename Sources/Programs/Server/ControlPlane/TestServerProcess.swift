@@ -98,7 +98,7 @@ package struct TestServerProcess: Sendable {
 
     private func controllers(
         _ server: APIServer, _ options: APIServer.Options
-    ) throws(CommandError) -> ControllerService.Configuration {
+    ) throws(HostError) -> ControllerService.Configuration {
         var controllers = ControllerService.Configuration()
         controllers.environment.pipeline = server.pipeline
         controllers.environment.backends = server.backends

@@ -59,7 +59,7 @@ extension NetworkProcess {
         } catch {
             note = "the firewall was not checked: \(error)"
         }
-        guard problems.isEmpty else { throw CommandError(problems.joined(separator: "; ")) }
+        guard problems.isEmpty else { throw HostError(problems.joined(separator: "; ")) }
         return note
     }
 

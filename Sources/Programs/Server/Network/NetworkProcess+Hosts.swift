@@ -144,7 +144,7 @@ extension NetworkProcess {
 
 extension StoredHost {
     /// Whether the user's CNI plugins connect the pods.
-    func hasForeignPodInterfaces() throws(CommandError) -> Bool {
+    func hasForeignPodInterfaces() throws(HostError) -> Bool {
         let (joined, runtime) = (try joined, try runtime)
         return joined?.podNetwork == .cni || runtime.kind == .cri && runtime.cniFolder == nil
     }

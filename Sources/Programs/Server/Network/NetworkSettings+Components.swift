@@ -51,7 +51,7 @@ extension NetworkSettings {
 
     /// Under `martlet up`, Services get addresses of the pod range's first /24, which no node has,
     /// and Gateways get loopback addresses. The API's port keeps two clusters' apart.
-    func poolSource(_ hostFiles: StoredHost) throws(CommandError) -> PoolSource {
+    func poolSource(_ hostFiles: StoredHost) throws(HostError) -> PoolSource {
         if hostFiles.isJoined { return .stored }
         let layout: ClusterLayout = try hostFiles.layout
         let port = UInt32(max(1, UInt16(clamping: layout.replicas.first?.apiPort ?? 1)))
@@ -75,7 +75,7 @@ extension NetworkSettings {
 
     package func systemNetwork(
         _ hostFiles: StoredHost, _ options: KubernetesOptions
-    ) throws(CommandError) -> SystemNetwork {
+    ) throws(HostError) -> SystemNetwork {
         let layout: ClusterLayout = try hostFiles.layout
         var network = SystemNetwork(
             hostAddress: hostAddress, apiPort: layout.replicas[0].apiPort)

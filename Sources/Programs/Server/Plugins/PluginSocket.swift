@@ -11,7 +11,7 @@ struct PluginSocket: Sendable {
     let folder: String
     private let descriptor: Int32
 
-    init(fallback: String) throws(CommandError) {
+    init(fallback: String) throws(HostError) {
         let unique: String = "/martlet-plugins-\(UInt64.random(in: .min ... .max))"
         let candidates: [String] = ["/tmp", "/dev/shm", fallback].map { $0 + unique }
         guard let made: String = candidates.first(where: { unsafe mkdir($0, 0o700) == 0 }) else {

@@ -107,7 +107,7 @@ struct PluginSupervisor: Sendable {
             handler: api?.pluginHandler(store: router) ?? router)
         let failure: String? = await runChild(socket)
         await server.stop()
-        if let failure { throw CommandError(failure) }
+        if let failure { throw HostError(failure) }
     }
 
     /// Returns why the child failed, or nil after an orderly exit.

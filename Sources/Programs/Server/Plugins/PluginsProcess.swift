@@ -76,7 +76,7 @@ package struct PluginsProcess: Sendable {
     }
 
     private func addAllocator(to controllers: inout ControllerService.Configuration)
-        throws(CommandError)
+        throws(HostError)
     {
         let network: NetworkSettings = try hostFiles.network
         let pool: PoolSource = try network.poolSource(hostFiles)

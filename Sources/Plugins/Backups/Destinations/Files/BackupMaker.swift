@@ -35,14 +35,14 @@ package struct BackupMaker: Sendable {
         let host: HostSettings? = try hostFiles.joined
         server = host?.identity.name
         guard host?.identity.role != .agent else {
-            throw CommandError(
+            throw HostError(
                 "\(hostFiles.directory.path) belongs to an agent; run this on a server")
         }
         if let etcd = layout.externalStore {
-            throw CommandError("the state is in the etcd at \(etcd.text); use etcd's own backups")
+            throw HostError("the state is in the etcd at \(etcd.text); use etcd's own backups")
         }
         guard layout.holdsAllReplicas else {
-            throw CommandError(
+            throw HostError(
                 "\(directory.path) belongs to a store member; use `martlet store snapshot save`")
         }
     }
@@ -81,7 +81,7 @@ package struct BackupMaker: Sendable {
                 if isRunning || !isOwn {
                     found.append(
                         VolumeCollector.Supplier(node: node) { skipped in
-                            guard isRunning else { throw CommandError("this server is stopped") }
+                            guard isRunning else { throw HostError("this server is stopped") }
                             let events = try BackupWatchdog.excusing {
                                 try VolumeTransfer.fetch(
                                     node: node, .all(mode, skipping: skipped), through: directory)
@@ -129,7 +129,7 @@ package struct BackupMaker: Sendable {
     ) throws -> BackupReport {
         let refusals: [VolumeCollector.Supplier]? = failure.map { reason in
             inventory.nodes.map {
-                VolumeCollector.Supplier(node: $0) { _ in throw CommandError(reason) }
+                VolumeCollector.Supplier(node: $0) { _ in throw HostError(reason) }
             }
         }
         let suppliers = try refusals ?? suppliers(inventory, mode, isRunning: isRunning)
@@ -220,7 +220,7 @@ package struct BackupMaker: Sendable {
                 best = found
             }
         }
-        guard let best else { throw CommandError("\(directory.path) holds no replica's data") }
+        guard let best else { throw HostError("\(directory.path) holds no replica's data") }
         if server != nil {
             say("note: this server is stopped, so the backup has only its own state and volumes")
         }
@@ -237,7 +237,7 @@ package struct BackupMaker: Sendable {
             return try BackupReport.verifying(path)
         }
         guard let identity else {
-            throw CommandError("\(path) is encrypted; pass --backup-identity FILE")
+            throw HostError("\(path) is encrypted; pass --backup-identity FILE")
         }
         return try BackupEncryption.withPlaintext(
             of: path, identity: identity, host: host, BackupReport.verifying)

@@ -64,7 +64,7 @@ package struct BackupRemote: Sendable, Hashable, CustomStringConvertible {
     package func download(to file: String) throws {
         try rclone(["copyto"], [text, file])
         guard Files.exists(file), !Files.isDirectory(file) else {
-            throw CommandError("there is no file \(self)")
+            throw HostError("there is no file \(self)")
         }
     }
 
@@ -124,7 +124,7 @@ package struct BackupRemote: Sendable, Hashable, CustomStringConvertible {
                 let bare: String = value.filter { !"'\"".contains($0) }
                 if bare.count > 3 { message = message.replacing(bare, with: "...") }
             }
-            throw CommandError("\(self): \(message)")
+            throw HostError("\(self): \(message)")
         }
     }
 }

@@ -51,11 +51,11 @@ extension BackupSettings {
             wanted.has(.backupVolumes) || wanted.has(.backupRepository)
                 || given[.backupConsistent] != "true"
         else {
-            throw CommandError("--backup-consistent needs --backup-volumes or --backup-repository")
+            throw HostError("--backup-consistent needs --backup-volumes or --backup-repository")
         }
         if given[.backupRemote] != nil || given[.backupRecipient] != nil {
             guard wanted.has(.backupRemote) == wanted.has(.backupRecipient) else {
-                throw CommandError(
+                throw HostError(
                     "--backup-remote and --backup-recipient need each other: remote copies are"
                         + " always encrypted")
             }
@@ -63,7 +63,7 @@ extension BackupSettings {
         }
         if given[.backupRepository] != nil || given[.backupPassword] != nil {
             guard wanted.has(.backupRepository) == wanted.has(.backupPassword) else {
-                throw CommandError("--backup-repository and --backup-password-file need each other")
+                throw HostError("--backup-repository and --backup-password-file need each other")
             }
             try checkRepository(wanted, in: hostFiles)
         }
@@ -76,7 +76,7 @@ extension BackupSettings {
     package static func checkRemote(_ values: SettingValues) throws {
         if values.has(.backupRemote) {
             guard BackupRemote(values.text(.backupRemote)) != nil else {
-                throw CommandError("--backup-remote is rclone's REMOTE:PATH, or an absolute path")
+                throw HostError("--backup-remote is rclone's REMOTE:PATH, or an absolute path")
             }
             _ = try HostProgram.require("rclone")
         }
@@ -108,7 +108,7 @@ extension BackupSettings.Request {
         if !recipients.isEmpty { values[.backupRecipient] = recipients.joined(separator: "\n") }
         for setting in values.settings {
             do { values[setting] = try setting.normalized(values.text(setting)) } catch {
-                throw CommandError("--\(error)")
+                throw HostError("--\(error)")
             }
         }
         return values

@@ -43,7 +43,7 @@ struct BackupSource: Sendable {
         let mark = mode == .omitted || failure != nil ? "" : BackupName.volumesMark
         var stream: SnapshotStream? = try keyspace.snapshot(
             clusterID: replica.clusterID, createdMilliseconds: now.milliseconds)
-        guard let header = stream?.header else { throw CommandError("the store gave no snapshot") }
+        guard let header = stream?.header else { throw HostError("the store gave no snapshot") }
         let name = BackupName(time: now, series: maker.series + mark, revision: header.revision)
         // An open stream keeps the keyspace from reusing pages, and volumes take long.
         func next() throws -> Bytes? {

@@ -59,7 +59,7 @@ package struct RotationBackup: Sendable {
             try await Task.sleep(for: .milliseconds(500))
         } while ContinuousClock.now < end
         let reason: String? = try BackupFailures(directory).reason("backups")
-        throw CommandError(reason ?? "it was not finished in time")
+        throw HostError(reason ?? "it was not finished in time")
     }
 
     /// The installed step and when it was installed; nil while earlier backups are still accepted.

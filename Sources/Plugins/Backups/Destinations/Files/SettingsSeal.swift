@@ -29,7 +29,7 @@ package struct SettingsSeal: Sendable {
         try settings.mappingConfidential { setting, text in
             guard !text.hasPrefix(Setting.sealedPrefix) else { return text }
             guard let box = keys?.seal(Bytes(text.utf8), at: Bytes(setting.rawValue.utf8)) else {
-                throw CommandError(
+                throw HostError(
                     "cannot encrypt \(setting.rawValue) without pki/service-account.key")
             }
             return Setting.sealedPrefix + Base64.encode(box)

@@ -130,7 +130,7 @@ package final class VolumeCollector {
                     dataBytes += Self.dataBytes(in: piece)
                     return piece
                 case .end(let outcome)?: outcomes[place] = judged(outcome, at: place)
-                case .begin?, nil: throw CommandError("its agent's answer is invalid")
+                case .begin?, nil: throw HostError("its agent's answer is invalid")
                 }
             } catch {
                 fail(place.node, error)

@@ -27,14 +27,14 @@ extension BackupSettings {
     package static func password(inFile path: String) throws -> String {
         let bytes: Bytes = try Files.load(path)
         guard let whole: String = try? UserFile.text(bytes) else {
-            throw CommandError(
+            throw HostError(
                 "the password in \(path) is not text in UTF-8; save it as UTF-8, or if it is"
                     + " binary, encode it with base64")
         }
         var text = whole.drop(while: \.isWhitespace)
         while text.last?.isWhitespace == true { text.removeLast() }
         guard (1...4_096).contains(text.utf8.count) else {
-            throw CommandError("\(path) must be a plain file with a password of 1 to 4096 bytes")
+            throw HostError("\(path) must be a plain file with a password of 1 to 4096 bytes")
         }
         return String(text)
     }
@@ -51,12 +51,12 @@ extension BackupSettings {
         settings.values = values
         guard let restic = settings.restic() else { return }
         guard !(restic.location + "/").hasPrefix(hostFiles.directory.path + "/") else {
-            throw CommandError("--backup-repository must lie outside the data directory")
+            throw HostError("--backup-repository must lie outside the data directory")
         }
         _ = try HostProgram.require("restic")
         do { try restic.ask(["cat", "--no-lock", "config"], patience: .seconds(15)) } catch {
             guard (error as? RepositoryError)?.cause == .wrongPassword else { return }
-            throw CommandError("\(error)")
+            throw HostError("\(error)")
         }
     }
 }

@@ -82,7 +82,7 @@ struct BucketStorage: RepositoryStorage {
         let result: HostProgram.Result = try pipe.finish()
         guard result.status == 0 else {
             let text: String = result.errorText.split(separator: "\n").suffix(2).joined()
-            throw CommandError("rclone exited with \(result.status): \(text.prefix(400))")
+            throw HostError("rclone exited with \(result.status): \(text.prefix(400))")
         }
         return output
     }

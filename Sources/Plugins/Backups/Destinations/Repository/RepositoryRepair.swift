@@ -37,7 +37,7 @@ struct RepositoryRepair {
         } catch let error as RepositoryInUse {
             throw RepositoryError(restic.location, .locked, error.description)
         } catch {
-            (proof, refusal) = (nil, Self.refusalMark + CommandError(wrapping: error).message)
+            (proof, refusal) = (nil, Self.refusalMark + HostError(wrapping: error).message)
         }
         var reading: Reading = try proof ?? check().read(.everything)
         reading.fault? += refusal
@@ -47,14 +47,14 @@ struct RepositoryRepair {
 
     private func prove(_ claim: Repair.Claim, with check: RepositoryCheck) throws -> Reading {
         if let lost = claim.blobs.subtracting(try restic.ids(of: "blobs")).min() {
-            throw CommandError("restic does not find the blob \(lost) in the new index")
+            throw HostError("restic does not find the blob \(lost) in the new index")
         }
         let reading: Reading = try check.read(.everything, takesLock: false)
         if let pack = reading.packs.intersection(claim.packs).min() {
-            throw CommandError("restic cannot read the pack \(pack)")
+            throw HostError("restic cannot read the pack \(pack)")
         }
         if let fault = reading.fault, reading.surveyed.count < check.listing.items.count {
-            throw CommandError("restic cannot tell which backups are intact (\(fault))")
+            throw HostError("restic cannot tell which backups are intact (\(fault))")
         }
         return reading
     }

@@ -70,7 +70,7 @@ package struct RepositoryTurn: Sendable {
         let request = CommitRequest(
             guards: [.createRevision(key: Self.key, equals: revision)], mutations: mutations)
         guard case .committed = try await store.commit(request) else {
-            throw CommandError("\(server) has lost its turn to write the repository")
+            throw HostError("\(server) has lost its turn to write the repository")
         }
     }
 }

@@ -29,14 +29,14 @@ struct RepositoryWriter: Sendable {
             try restic.ask(["unlock"])
         } catch let error as RepositoryError where error.cause == .absent {
             if let lastWriter {
-                throw CommandError(
+                throw HostError(
                     "\(error), where \(lastWriter) wrote backups; make it available on all servers,"
                         + " or begin anew with `restic -r \(restic.location) init`")
             }
             if restic.isFolder {
                 try Files.makeDirectories(restic.location)
                 guard Self.harmless.isSuperset(of: try Files.entries(restic.location)) else {
-                    throw CommandError("\(error), and that folder is not empty")
+                    throw HostError("\(error), and that folder is not empty")
                 }
             }
             try requireRoom()

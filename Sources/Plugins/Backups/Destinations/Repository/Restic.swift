@@ -102,7 +102,7 @@ package final class Restic: Sendable {
             while let piece = try source() {
                 if try pipe.write(piece) { continue }
                 _ = try finish(pipe)
-                throw CommandError("restic has not read all of its input")
+                throw HostError("restic has not read all of its input")
             }
             _ = try finish(pipe)
         }

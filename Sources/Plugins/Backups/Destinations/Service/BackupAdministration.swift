@@ -26,7 +26,7 @@ package struct BackupAdministration: Sendable {
         _ = try BackupMaker(hostFiles)
         let advice = "`martlet backup save` needs no server"
         func isRunning() -> Bool { RunningSupervisor(lockPath: directory.lockPath) != nil }
-        guard isRunning() else { throw CommandError("the cluster is not running; \(advice)") }
+        guard isRunning() else { throw HostError("the cluster is not running; \(advice)") }
         // The clock keeps a number from returning after the journal was deleted.
         let number = try BackupJournal.update(directory) {
             $0.requested = max($0.requested.saturatingAdd(1), WallTime.now().seconds)
@@ -36,7 +36,7 @@ package struct BackupAdministration: Sendable {
                 try BackupJournal.read(directory).accepted >= number
             }
         } catch {
-            throw CommandError(
+            throw HostError(
                 "\(error): it has no quorum, takes no backups, or runs release 0.5; \(advice)")
         }
         while isRunning() {
@@ -51,12 +51,12 @@ package struct BackupAdministration: Sendable {
             let progress: BackupProgress? = BackupProgress.read(directory)
             if let progress { show(progress.activity) }
             if let reason: String = deadline.check(progress, now: .now()) {
-                throw CommandError(
+                throw HostError(
                     "\(reason); it is not cancelled, and `martlet status` shows how it ends")
             }
             try blockOn { try await Task.sleep(for: .milliseconds(200)) }
         }
-        throw CommandError("the server has stopped before the backup was finished")
+        throw HostError("the server has stopped before the backup was finished")
     }
 
     /// Records the verification of a file, if it is one of this host's backups. Blocks.

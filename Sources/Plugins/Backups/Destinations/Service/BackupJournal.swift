@@ -51,7 +51,7 @@ package struct BackupJournal: Codable, Sendable, Equatable {
         guard let journal: BackupJournal = try? JoinCoding.decode(Bytes(text.utf8)),
             journal.format == 1
         else {
-            throw CommandError(
+            throw HostError(
                 "\(path(directory)) is damaged or newer than this martlet; delete it")
         }
         return journal

@@ -86,7 +86,7 @@ struct BackupWorker {
                     lockedOut.remove(action.step)
                 }
                 planner.note(
-                    action, failure: CommandError(wrapping: error).message,
+                    action, failure: HostError(wrapping: error).message,
                     isFull: cause == .full, uptime: Self.uptime)
                 if action.step == .save { saveFailure = failure(of: [.save]) }
             }

@@ -86,7 +86,7 @@ final class FileDuty {
                     try await worker.work(at: destination)
                 }
             } catch {
-                failure = CommandError(wrapping: error).message
+                failure = HostError(wrapping: error).message
             }
             if answer.failures.isEmpty { worker.report(to: &answer, failure: failure) }
         }

@@ -34,7 +34,7 @@ struct FolderDestination: BackupDestination {
         switch action {
         case .save:
             do { try save(failure: nil) } catch let error where mode != .omitted {
-                let message = CommandError(wrapping: error).message
+                let message = HostError(wrapping: error).message
                 warn("backups of volumes, and takes one without them: \(message)")
                 try save(failure: message)
             }

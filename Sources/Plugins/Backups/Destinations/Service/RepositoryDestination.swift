@@ -30,7 +30,7 @@ struct PublishedRepository: BackupDestination {
     }
 
     func perform(_ action: BackupAction) throws {
-        throw CommandError("it is not the turn of \(server) to write the repository")
+        throw HostError("it is not the turn of \(server) to write the repository")
     }
 }
 
@@ -104,7 +104,7 @@ struct RepositoryDestination: BackupDestination {
             case .upload: assertionFailure("a repository cannot \(action)")
             }
         } catch {
-            let message = CommandError(wrapping: error).message
+            let message = HostError(wrapping: error).message
             if action == .save { published.withLock { $0.record.failures[$0.server] = message } }
             if (error as? RepositoryError)?.cause == .damaged,
                 record.catalogue.findings.fault == nil

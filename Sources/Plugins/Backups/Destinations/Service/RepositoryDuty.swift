@@ -30,7 +30,7 @@ final class RepositoryDuty {
                 if service.isOnDuty { try await step() }
                 told = nil
             } catch {
-                let message = CommandError(wrapping: error).message
+                let message = HostError(wrapping: error).message
                 if message != exchange(&told, with: message) {
                     service.log.info("repository: \(message)")
                 }
@@ -131,7 +131,7 @@ final class RepositoryDuty {
             }
             try await worker.work(at: destination)
         } catch {
-            failure = CommandError(wrapping: error).message
+            failure = HostError(wrapping: error).message
             worker.planner.note(.save, failure: failure, uptime: BackupWorker.uptime)
             pauseEnd = worker.planner.failures[.save]?.retry ?? 0
         }

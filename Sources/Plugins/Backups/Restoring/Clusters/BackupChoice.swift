@@ -61,7 +61,7 @@ package struct RestoringHost {
     package func checkMayBecome(_ server: String, nodes: [String]) throws {
         let own: String = givenName ?? (nodes.contains(hostName) ? hostName : server)
         guard isJoined, !server.isEmpty, own != server else { return }
-        throw CommandError(
+        throw HostError(
             "this host is \(own), but the backup is one of the server \(server); restore one that"
                 + " \(own) made, or pass --node-name \(server) to take that server's place")
     }
@@ -96,7 +96,7 @@ package struct BackupChoice: Equatable {
                     try candidate == own.last { $0.server == candidate.server } && isHere(candidate)
                 }?.server
             guard let name, servers.contains(name) else {
-                throw CommandError(
+                throw HostError(
                     "the backups are those of the servers \(servers.joined(separator: ", "));"
                         + " pass --node-name with the one whose place this host takes")
             }

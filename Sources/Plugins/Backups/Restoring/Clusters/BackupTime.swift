@@ -19,7 +19,7 @@ enum BackupTime {
             }
             guard !archives.isEmpty else {
                 let made: String = WallTime.text(milliseconds: header.createdMilliseconds)
-                throw CommandError(
+                throw HostError(
                     "the backup was made at \(made), before --to-time,"
                         + " and there is no log archive beside it")
             }
@@ -47,13 +47,13 @@ enum BackupTime {
                 continue
             }
             guard isReached, found.modRevision > history.header.compactRevision else {
-                throw CommandError(
+                throw HostError(
                     "the backup's history begins at \(entry.time.rfc3339), after --to-time")
             }
             return found.modRevision - 1
         }
         guard isReached else {
-            throw CommandError(
+            throw HostError(
                 "--to-time: the backup holds no Kubernetes history; restore from a folder of"
                     + " snapshots with a log archive")
         }

@@ -87,7 +87,7 @@ package struct ClusterFork {
             guard var value: Bytes = copy(stored, at: key) else { continue }
             if ResourceKind.secret.prefix().contains(key) {
                 guard let sealed: Bytes = keys.seal(value, at: key) else {
-                    throw CommandError("cannot encrypt \(key.readable)")
+                    throw HostError("cannot encrypt \(key.readable)")
                 }
                 value = sealed
             }
@@ -97,7 +97,7 @@ package struct ClusterFork {
                 key: key, value: value, createRevision: revision, modRevision: revision, version: 1)
             try history.add(HistoryImport.Change(keyValue: put, sub: 0, isDelete: false))
         }
-        guard count > 0 else { throw CommandError("there are no Kubernetes objects to fork") }
+        guard count > 0 else { throw HostError("there are no Kubernetes objects to fork") }
         try history.finish(revision: Int64(count + 1), index: 1, term: 1)
         let path: String = scratch + "/fork.snapshot"
         _ = try SnapshotFile.save(

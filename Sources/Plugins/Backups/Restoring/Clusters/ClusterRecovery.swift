@@ -39,7 +39,7 @@ package struct ClusterRecovery {
         let directory = DataDirectory(dataDir)
         let old = try directory.load().layout
         guard try directory.load().joined?.identity.role != .agent else {
-            throw CommandError("\(directory.path) belongs to an agent; run this on a server")
+            throw HostError("\(directory.path) belongs to an agent; run this on a server")
         }
         let lock = try DirectoryLock(path: directory.lockPath)
         defer { lock.release() }
@@ -116,7 +116,7 @@ package struct ClusterRecovery {
                 continue
             }
             guard !ReplicaDirectory(path).hasConflict else {
-                throw CommandError(
+                throw HostError(
                     "\(replica.name) has committed writes that its leader lacked; choose the"
                         + " history that goes on with --replica N; docs/runbooks/corrupt-disk.md")
             }
@@ -135,12 +135,12 @@ package struct ClusterRecovery {
             }
         }
         guard let best else {
-            throw CommandError(
+            throw HostError(
                 (["no replica's folder in \(directory.path) can be read"] + notes)
                     .joined(separator: "; "))
         }
         guard whole <= members / 2 else {
-            throw CommandError(
+            throw HostError(
                 "\(whole) of \(members) replicas are here, a majority: `martlet up`"
                     + " starts the cluster without loss; --replica N recovers from one all the same"
             )
@@ -154,7 +154,7 @@ package struct ClusterRecovery {
 
     private func newLayout(
         _ old: ClusterLayout, _ survivor: Int
-    ) throws(CommandError) -> ClusterLayout {
+    ) throws(HostError) -> ClusterLayout {
         guard isLocalCluster(old) else { return try memberAlone(old, survivor) }
         let count = replicas ?? old.replicas.count
         let hosts = old.replicas.prefix(count).map(\.host)
@@ -176,9 +176,9 @@ package struct ClusterRecovery {
     /// that it starts with the flags that it always had.
     private func memberAlone(
         _ old: ClusterLayout, _ survivor: Int
-    ) throws(CommandError) -> ClusterLayout {
+    ) throws(HostError) -> ClusterLayout {
         guard replicas ?? 1 == 1 else {
-            throw CommandError("a member that etcd's flags describe goes on alone: --replicas 1")
+            throw HostError("a member that etcd's flags describe goes on alone: --replicas 1")
         }
         var member = try old.replica(survivor)
         member.number = 1

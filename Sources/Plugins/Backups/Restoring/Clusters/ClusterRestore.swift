@@ -59,7 +59,7 @@ package struct ClusterRestore {
             guard !Files.exists(restore.listPath),
                 directory.hasLayout || !Files.exists(restore.scratch)
             else {
-                throw CommandError(
+                throw HostError(
                     "a restore into \(directory.path) was interrupted; run it again with --restore")
             }
             return nil
@@ -68,7 +68,7 @@ package struct ClusterRestore {
         for name in try Files.names(directory.path)
         where name == "cluster.json" || name.hasPrefix("replica-") {
             if try restore.folders.obstacle(at: name) == nil { continue }
-            throw CommandError(
+            throw HostError(
                 "--restore does not overwrite \(directory.path)/\(name); start without it, or use"
                     + " an empty directory")
         }
@@ -78,7 +78,7 @@ package struct ClusterRestore {
             try restore.prepare(request, on: host, options)
         } catch {
             restore.rollBack()
-            throw CommandError("nothing is restored: \(CommandError(wrapping: error).message)")
+            throw HostError("nothing is restored: \(HostError(wrapping: error).message)")
         }
         return restore
     }
@@ -143,7 +143,7 @@ package struct ClusterRestore {
         switch resolved {
         case .snapshots(let found):
             guard !request.isCopy || !host.isJoined && !present.contains("pki") else {
-                throw CommandError("--as-copy needs a backup, not a snapshot with saved keys")
+                throw HostError("--as-copy needs a backup, not a snapshot with saved keys")
             }
             restore = found
         case .backup(let chosen):
@@ -172,7 +172,7 @@ package struct ClusterRestore {
         var stored = try StoredCluster(keyspace: scratch + "/keyspace")
         if case .snapshots = resolved { isStoreOnly = !stored.isKubernetes }
         guard !isStoreOnly || !host.isJoined else {
-            throw CommandError(
+            throw HostError(
                 "this is a store without Martlet's Kubernetes objects; restore it with"
                     + " `martlet up --restore`")
         }
@@ -229,7 +229,7 @@ package struct ClusterRestore {
             + present.filter { $0.hasPrefix("replica-") }.map { $0 + "/" }
         try folders.install(staging) { added in
             guard !added.contains(where: { $0.utf8.contains(0x0a) }) else {
-                throw CommandError("the name of a volume holds a line break")
+                throw HostError("the name of a volume holds a line break")
             }
             try Files.save(listPath, text: (added + later).joined(separator: "\n"), mode: 0o600)
         }
@@ -244,7 +244,7 @@ package struct ClusterRestore {
             guard !given.contains(Files.identity("\(directory.path)/\(name)") ?? []),
                 let obstacle: String = try folders.obstacle(at: name)
             else { continue }
-            throw CommandError("\(directory.path) is not empty: it holds \(obstacle)")
+            throw HostError("\(directory.path) is not empty: it holds \(obstacle)")
         }
     }
 
@@ -254,7 +254,7 @@ package struct ClusterRestore {
     ) throws -> Restore {
         let header: BackupFile.Header = try BackupReader(chosen.path).header
         guard header.server.isEmpty != isJoined else {
-            throw CommandError(
+            throw HostError(
                 isJoined
                     ? "this is a backup of `martlet up`; restore it with `martlet up --restore`"
                     : "this is a backup of the server \(header.server); restore it with"

@@ -7,14 +7,14 @@ import Supervisor
 enum ClusterSeed {
     static func lay(
         snapshot: String, into directory: DataDirectory, replicas: Int
-    ) throws(CommandError) {
+    ) throws(HostError) {
         let layout = try directory.layOutNew(ClusterShape(replicaCount: replicas))
         try lay(snapshot: snapshot, into: directory, layout: layout)
     }
 
     static func lay(
         snapshot: String, into directory: DataDirectory, layout: ClusterLayout
-    ) throws(CommandError) {
+    ) throws(HostError) {
         for replica in layout.replicas {
             let path = directory.replicaPath(replica.number)
             try Files.ensureDirectory(path, mode: 0o700)

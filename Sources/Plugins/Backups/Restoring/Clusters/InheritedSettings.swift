@@ -43,7 +43,7 @@ struct InheritedSettings {
         let backups = try BackupSettings.resolve(options.backups, in: directory.load())
         guard backups.everySeconds != 0, let remote = backups.remote else { return }
         do { try BackupSettings.checkRemote(backups.values) } catch {
-            throw CommandError(
+            throw HostError(
                 "the cluster copies its backups to \(remote): \(error); to go on without that, pass"
                     + " --backup-remote none")
         }
@@ -55,7 +55,7 @@ struct InheritedSettings {
             options.backups.everySeconds ?? backups.everySeconds != 0
         else { return }
         do { try BackupSettings.checkRepository(backups.values, in: directory.load()) } catch {
-            throw CommandError(
+            throw HostError(
                 "the cluster writes its backups to \(location): \(error); pass --backup-repository"
                     + " with its --backup-password-file, or --backup-repository none")
         }
@@ -78,7 +78,7 @@ struct InheritedSettings {
             "--backup-dir": folder != nil && folder == backups.folder,
         ]
         guard let flag: String = shared.first(where: \.value)?.key else { return }
-        throw CommandError("\(flag) is that of the original, which a copy must not share")
+        throw HostError("\(flag) is that of the original, which a copy must not share")
     }
 
     /// The highest revision of the backups beside the source, and wherever the new cluster will

@@ -41,19 +41,19 @@ package struct KubernetesImport {
             do {
                 return try convert(in: scratch, &conversion)
             } catch {
-                throw CommandError("nothing is imported: \(error)")
+                throw HostError("nothing is imported: \(error)")
             }
         }
         return (Self.report(conversion, start: start), conversion.unreadableCount)
     }
 
-    private func readKeys() throws(CommandError) -> UpstreamKeys? {
+    private func readKeys() throws(HostError) -> UpstreamKeys? {
         guard let path = encryptionConfiguration else { return nil }
         let bytes: Bytes = try Files.load(path)
         do {
             return try UpstreamKeys(configuration: bytes)
         } catch {
-            throw CommandError("nothing is imported: \(path): \(error)")
+            throw HostError("nothing is imported: \(path): \(error)")
         }
     }
 
@@ -83,7 +83,7 @@ package struct KubernetesImport {
             }
             if let sealing, found.key.hasPrefix(secrets.start) {
                 guard let sealed = sealing.seal(value, at: found.key) else {
-                    throw CommandError("cannot encrypt \(found.key.readable)")
+                    throw HostError("cannot encrypt \(found.key.readable)")
                 }
                 value = sealed
             }
@@ -98,7 +98,7 @@ package struct KubernetesImport {
             if !found.key.hasPrefix(UpstreamImport.definitionPrefix) { try take(found) }
         }
         guard !conversion.kept.isEmpty else {
-            throw CommandError("\(file) has no objects of kube-apiserver under /registry/")
+            throw HostError("\(file) has no objects of kube-apiserver under /registry/")
         }
         try history.finish(revision: revision, index: 1, term: 1)
         try target.bumpRevision(by: revisionBump, markCompacted: true)

@@ -15,10 +15,10 @@ package struct NewClusterPlace {
     package var seed: ((_ snapshot: String, DataDirectory) throws -> Void)?
 
     /// The folder is absent or empty.
-    package init(_ path: String) throws(CommandError) {
+    package init(_ path: String) throws(HostError) {
         target = DataDirectory(path)
         if Files.exists(target.path), try !Files.names(target.path).isEmpty {
-            throw CommandError("\(target.path) is not empty")
+            throw HostError("\(target.path) is not empty")
         }
     }
 

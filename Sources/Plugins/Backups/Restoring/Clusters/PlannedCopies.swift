@@ -35,7 +35,7 @@ struct PlannedCopies {
 
     func backup(of choice: RestorePlan.Choice) throws -> any OpenBackup {
         guard let backup = backups[choice.source.id] else {
-            throw CommandError("\(choice.source.location) is not open")
+            throw HostError("\(choice.source.location) is not open")
         }
         return backup
     }

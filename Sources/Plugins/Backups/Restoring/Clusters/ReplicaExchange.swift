@@ -41,7 +41,7 @@ package struct ReplicaExchange {
     /// Throws if a recovery was interrupted, and the replicas must not be started.
     package func requireFinished() throws {
         guard try interrupted() != nil else { return }
-        throw CommandError(
+        throw HostError(
             "`martlet store recover` was interrupted in \(directory.path); run it again")
     }
 

@@ -29,15 +29,15 @@ package struct RepositorySource: Sendable {
         let hasPassword = request.passwordPath != nil && request.identityPath == nil
         guard isFolder || isOwn || url != nil && (hasPassword || text.contains("://")) else {
             guard request.passwordPath != nil, !request.isPasswordASetting else { return nil }
-            throw CommandError(
+            throw HostError(
                 "--backup-password-file: there is no repository at \(request.shownSource)")
         }
         guard request.identityPath == nil else {
-            throw CommandError("a repository takes --backup-password-file, not --backup-identity")
+            throw HostError("a repository takes --backup-password-file, not --backup-identity")
         }
         let given = try request.passwordPath.map(BackupSettings.password(inFile:))
         guard let password = given ?? (isOwn ? own?.password : nil) else {
-            throw CommandError("\(text) is a repository; pass --backup-password-file FILE")
+            throw HostError("\(text) is a repository; pass --backup-password-file FILE")
         }
         (restic, ownDirectory) = (Restic(location, password: password), request.ownDirectory)
         hasOwnPassword = password == own?.password
@@ -118,7 +118,7 @@ package struct RepositorySource: Sendable {
             administration?.note(reading, of: restic.location)
             if let fault = reading.fault {
                 let hit = listing.items.filter { reading.damaged[$0.id] != nil }.map { "#" + $0.id }
-                throw CommandError(
+                throw HostError(
                     fault + (hit.isEmpty ? "" : "; it affects \(hit.joined(separator: ", "))"))
             }
             lines.append(
@@ -143,8 +143,8 @@ package struct RepositorySource: Sendable {
         return (lines, clusterID.map(BackupRank.line) == name.rank.line)
     }
 
-    private var emptiness: CommandError {
-        CommandError(
+    private var emptiness: HostError {
+        HostError(
             "the repository \(restic.location) holds no backup\(id.map { " " + $0 } ?? "")")
     }
 
@@ -157,7 +157,7 @@ package struct RepositorySource: Sendable {
         }
         guard let gap = listing.gap else { return listing.items }
         guard let last = listing.items.last else { throw gap }
-        throw CommandError(
+        throw HostError(
             "\(gap); to use the backup of \(last.name.time.rfc3339),"
                 + " name \(listing.source(of: last))"
         )
@@ -167,7 +167,7 @@ package struct RepositorySource: Sendable {
 extension RepositoryListing {
     func open(_ candidate: BackupCandidate) throws -> RepositoryBackup {
         guard let item = items.last(where: { source(of: $0) == candidate.name }) else {
-            throw CommandError("there is no backup \(candidate.name)")
+            throw HostError("there is no backup \(candidate.name)")
         }
         return try open(item)
     }

@@ -54,7 +54,7 @@ struct RestoreSource {
             }
             let candidates = try remote.names().compactMap { BackupCandidate(named: $0) }
             guard let chosen: Chosen = try choose(among: candidates, for: host) else {
-                throw CommandError("\(remote) holds no backup")
+                throw HostError("\(remote) holds no backup")
             }
             return .backup(chosen)
         }
@@ -120,7 +120,7 @@ struct RestoreSource {
             do { header = try BackupReader("\(folder)/\(name)").header } catch {
                 // If its name tells its time, it is an error only when it is needed.
                 if let candidate = BackupCandidate(named: name) { return candidate }
-                throw CommandError("\(error); it may be the newest, so name the backup to restore")
+                throw HostError("\(error); it may be the newest, so name the backup to restore")
             }
             return BackupCandidate(
                 name: name, rank: BackupRank(header), server: header.server,
@@ -195,7 +195,7 @@ struct RestoreSource {
             try file.download(to: path)
         }
         guard BackupEncryption.isEncrypted(beginning: try Files.read(path, bytesMax: 64)) else {
-            throw CommandError("\(file) is not encrypted, so Martlet did not put it there")
+            throw HostError("\(file) is not encrypted, so Martlet did not put it there")
         }
         return try decrypted(path, shown: file.description)
     }
@@ -213,7 +213,7 @@ struct RestoreSource {
 
     private func identity(_ shown: String) throws -> String {
         guard let path = request.identityPath else {
-            throw CommandError("\(shown) is encrypted; pass --backup-identity FILE")
+            throw HostError("\(shown) is encrypted; pass --backup-identity FILE")
         }
         return path
     }

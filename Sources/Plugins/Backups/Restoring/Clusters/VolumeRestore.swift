@@ -189,7 +189,7 @@ package struct VolumeRestore {
                 { try archive.next()?.renamed(top: "tree") }, into: work)
         } catch let error where RestoreRoom.isShortage(error) {
             guard !isOwn(node) else {
-                throw CommandError("the volumes of \(node) do not fit: \(error)")
+                throw HostError("the volumes of \(node) do not fit: \(error)")
             }
             return leftOut[one.subject] = (node, "\(error)")
         }

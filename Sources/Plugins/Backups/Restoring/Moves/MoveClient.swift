@@ -118,7 +118,7 @@ final class MoveClient {
                 return
             }
         }
-        throw CommandError("the volume \(name) keeps changing")
+        throw HostError("the volume \(name) keeps changing")
     }
 
     @discardableResult

@@ -42,16 +42,16 @@ package struct MovePlan {
         }
         let subject = "claim \(namespace)/\(name)"
         guard let claim = view.object(.persistentVolumeClaim, namespace, name) else {
-            throw CommandError("there is no \(subject); see `martlet volume list`")
+            throw HostError("there is no \(subject); see `martlet volume list`")
         }
         guard let node = view.object(.node, "", target) else {
-            throw CommandError("there is no node \(target); see `kubectl get nodes`")
+            throw HostError("there is no node \(target); see `kubectl get nodes`")
         }
         guard volume(of: name) != nil else {
-            throw CommandError("\(subject) is not bound to a volume of local-path")
+            throw HostError("\(subject) is not bound to a volume of local-path")
         }
         guard claim.controllerOwner?.kind != "Pod" else {
-            throw CommandError("\(subject) is ephemeral, and would end with its pod")
+            throw HostError("\(subject) is ephemeral, and would end with its pod")
         }
         // A pod runs only where all its local volumes are.
         var waiting = [name]
@@ -88,7 +88,7 @@ package struct MovePlan {
     private mutating func checkSources(_ view: ClusterView) throws {
         for volume in volumes {
             guard let source = view.object(.node, "", volume.node) else {
-                throw CommandError(volume.adviceIfStranded(target: nil))
+                throw HostError(volume.adviceIfStranded(target: nil))
             }
             let note =
                 "\(source.name) is cordoned, so if the move fails, the pods wait for another move"
@@ -106,7 +106,7 @@ package struct MovePlan {
                 owner.flatMap { AppsV1.ReplicaSet($0).spec.template.spec.nodeName.ifPresent }
                 ?? (owner == nil && pod.namesItsNode ? CoreV1.Pod(pod).spec.nodeName : nil)
             if let pinned, !pinned.isEmpty, pinned != target {
-                throw CommandError(
+                throw HostError(
                     "pod/\(pod.name) cannot run on \(target): its nodeName is \(pinned)")
             }
             if owner?.kind == .job {
@@ -146,7 +146,7 @@ package struct MovePlan {
         where event.reason == "FailedScheduling" {
             let names = wanted.map { "pod/" + $0.name }.joined(separator: " and ")
             let reason = event.message.split(separator: ". ").prefix(1).joined()
-            throw CommandError("\(names) cannot run on \(node.name): \(reason)")
+            throw HostError("\(names) cannot run on \(node.name): \(reason)")
         }
     }
 

@@ -34,7 +34,7 @@ extension MoveRecord {
     init(_ stored: KeyValue) throws {
         guard let json = try? JSON.parse(stored.value), json["format"] == 1,
             let volumes = json["volumes"], let pods = json["pods"]
-        else { throw CommandError("\(stored.key.readable) is not a move in format 1") }
+        else { throw HostError("\(stored.key.readable) is not a move in format 1") }
         id = String(decoding: stored.key.dropFirst(Self.prefix.count), as: UTF8.self)
         self.volumes = volumes.elements.compactMap(\.stringValue)
         self.pods = pods.elements.map { Object(kind: .pod, json: $0) }

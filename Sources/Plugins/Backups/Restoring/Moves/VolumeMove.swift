@@ -68,7 +68,7 @@ package final class VolumeMove {
             let new = VolumePlace(node: target, name: "pvc-" + Names.uid(using: &random))
             try nodes.call(.keep, new)
             guard let (old, bytes) = try nodes.measure(volume) else {
-                throw CommandError(
+                throw HostError(
                     "claim \(volume.claim) has no directory on \(volume.node)"
                         + (volume.isUnused
                             ? ", since no pod has used it; delete it and create it again"
@@ -102,7 +102,7 @@ package final class VolumeMove {
         endRenewal()
         mirrors = []
         let failed = failures.map(\.step)
-        let reasons = failures.map { CommandError(wrapping: $0.error).message }
+        let reasons = failures.map { HostError(wrapping: $0.error).message }
         if failed.contains(.lift) || failed.contains(.restart) {
             problems.append("a server will let the pods start again")
         }
@@ -112,18 +112,18 @@ package final class VolumeMove {
                 let volumes = try? client.list(.persistentVolume)
             else {
                 let hint = "`martlet volume list` shows whether it has moved"
-                throw CommandError((reasons + problems + [hint]).joined(separator: "; "))
+                throw HostError((reasons + problems + [hint]).joined(separator: "; "))
             }
             isCommitted = volumes.contains { $0.name == parts.first?.target.name }
         }
         guard isCommitted else {
             swap.discard()
-            throw CommandError("nothing was moved: " + (reasons + problems).joined(separator: "; "))
+            throw HostError("nothing was moved: " + (reasons + problems).joined(separator: "; "))
         }
         problems += swap.awaitPlacement(parts.map(\.target))
         guard !problems.isEmpty else { return }
         let rest = (reasons + problems).joined(separator: "; ")
-        throw CommandError("the volume has moved, but: \(rest)", exitCode: 3)
+        throw HostError("the volume has moved, but: \(rest)", kind: .incomplete)
     }
 
     private func perform(_ step: MoveStep) throws {
@@ -166,7 +166,7 @@ package final class VolumeMove {
         // Hours may have passed.
         guard Set(try survey().volumes.map(\.name)) == Set(record.volumes),
             try !Self.isMoving(plan, store)
-        else { throw CommandError("the claim or its pods have changed during the copy") }
+        else { throw HostError("the claim or its pods have changed during the copy") }
     }
 
     /// Returns the bytes that were sent. Without a terminal, it prints a line every ten seconds.
@@ -218,7 +218,7 @@ package final class VolumeMove {
         do {
             try client.call("POST", "\(HistoryRequest.pathPrefix)move?dryRun=\(isDryRun)", body)
         } catch let refusal as KubernetesClient.Refusal where refusal.status == 405 {
-            throw CommandError("the server is older than 0.5; upgrade it")
+            throw HostError("the server is older than 0.5; upgrade it")
         }
     }
 

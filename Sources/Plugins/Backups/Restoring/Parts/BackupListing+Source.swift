@@ -14,7 +14,7 @@ extension BackupListing {
         }
         let remote = settings.remoteText
         guard let source = folder(of: "backup+volumes") ?? remote ?? folder(of: "backup") else {
-            throw CommandError("this server has no backup; name one from `martlet backup list`")
+            throw HostError("this server has no backup; name one from `martlet backup list`")
         }
         return source
     }

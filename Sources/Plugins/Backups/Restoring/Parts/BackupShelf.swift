@@ -69,7 +69,7 @@ final class BackupShelf {
         var source = RestoreSource(request, scratch: folder)
         source.narrow = narrow
         guard case .backup(let chosen) = try source.resolve(for: nil) else {
-            throw CommandError(
+            throw HostError(
                 "\(request.shownSource) is neither a backup nor a folder that holds one")
         }
         let file: OpenBackupFile

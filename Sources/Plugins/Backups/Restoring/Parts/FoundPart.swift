@@ -104,7 +104,7 @@ struct FoundPart {
         }
         guard !lacking.isEmpty else { return }
         let claims = lacking.map { $0 + (plan.reason(forLacking: $0).map { " (\($0))" } ?? "") }
-        throw CommandError(
+        throw HostError(
             "\(request.shownSource) holds no data\(limit) of " + claims.joined(separator: ", ")
                 + (name.claim == nil ? "; --without-volumes restores the objects alone" : ""))
     }
@@ -115,7 +115,7 @@ struct FoundPart {
         do {
             let found: PartObjects = try backup.objects(of: name, at: time)
             if found.hasPart { adopt(found, origin: "\(backup.shown), as of \(time.rfc3339)") }
-        } catch let error as CommandError {
+        } catch let error as HostError {
             notes.append("the objects are those of the last backup before --to-time: \(error)")
         }
     }

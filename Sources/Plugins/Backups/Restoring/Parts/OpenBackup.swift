@@ -65,8 +65,8 @@ struct OpenBackupFile: OpenBackup {
             contents = try BackupUnpacker(staging: staging, scratch: scratch).run(
                 reader, snapshot: scratch + "/snapshot")
         } catch {
-            throw CommandError(
-                CommandError(wrapping: error).message.replacing(chosen.path, with: chosen.shown))
+            throw HostError(
+                HostError(wrapping: error).message.replacing(chosen.path, with: chosen.shown))
         }
         (shown, path, self.source, self.scratch) = (chosen.shown, chosen.path, source, scratch)
         (mark, self.salvages) = (try staging.clusterMark(), salvages)
@@ -95,7 +95,7 @@ struct OpenBackupFile: OpenBackup {
         _ take: (VolumePlace, @escaping BackupFile.Source) throws -> Void
     ) throws {
         let reader = try BackupReader(path)
-        guard reader.header == header else { throw CommandError("\(shown) has been replaced") }
+        guard reader.header == header else { throw HostError("\(shown) has been replaced") }
         if salvages { try reader.salvage() }
         var progress = ProgressBar()
         defer { progress.finish() }
@@ -121,7 +121,7 @@ struct OpenBackupFile: OpenBackup {
                         if case .data(let piece)? = try events() { piece } else { nil }
                     }
                 }
-            case nil: throw CommandError("\(shown) does not hold the volumes that it lists")
+            case nil: throw HostError("\(shown) does not hold the volumes that it lists")
             default: continue
             }
         }

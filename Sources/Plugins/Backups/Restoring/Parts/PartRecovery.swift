@@ -32,7 +32,7 @@ final class PartRecovery {
         target = workflow.newName ?? parts[0]
         (directory, swap) = (workflow.directory, VolumeSwap(workflow.directory))
         do { _ = try swap.call("GET", "/version") } catch {
-            throw CommandError("a part is restored into a running cluster: \(error)")
+            throw HostError("a part is restored into a running cluster: \(error)")
         }
         let shelf: BackupShelf
         (found, shelf, warnings) = try Self.find(parts, for: workflow, scratch: scratch)
@@ -63,7 +63,7 @@ final class PartRecovery {
             let list = try VolumeSwap(directory).call("GET", "/api/v1/persistentvolumes?limit=1")
             guard let text = list.path("metadata", "resourceVersion")?.stringValue,
                 let revision = Int64(text)
-            else { throw CommandError("the server's list has no resourceVersion") }
+            else { throw HostError("the server's list has no resourceVersion") }
             return revision
         }
         let own = try shelf(.cluster(directory, revision: revision))
@@ -76,7 +76,7 @@ final class PartRecovery {
             return (found, own, own.otherLines.isEmpty ? [] : [others])
         } catch let absence as FoundPart.Absence where !own.otherLines.isEmpty {
             guard workflow.isSourceNamed else {
-                throw CommandError(
+                throw HostError(
                     "\(absence) of this cluster, but it has backups of another cluster; \(advice)")
             }
             let other = try shelf(
@@ -109,12 +109,12 @@ final class PartRecovery {
         let answer = try swap.send(body, query: query + "&dryRun=true&check=\(checks)")
         for (claim, name) in names where places[claim] == nil {
             guard let node: String = answer.nodes[claim] else {
-                throw CommandError("the server chose no node for \(claim)")
+                throw HostError("the server chose no node for \(claim)")
             }
             let place = VolumePlace(node: node, name: name)
             do { try swap.probe(place) } catch let error where !(error is NodeVolumes.OutdatedAgent)
             {
-                throw CommandError(
+                throw HostError(
                     "\(error); if that host is lost for good, run `martlet node remove \(node)`")
             }
             places[claim] = place
@@ -144,7 +144,7 @@ final class PartRecovery {
             guard let stored = found.copies.stored(one) else { throw error }
             BackupAdministration(directory.load()).note(
                 stored.reading(error, at: one.place), of: stored.listing.restic.location)
-            throw CommandError(
+            throw HostError(
                 "\(error); take an older backup, or salvage this one with backup extract")
         }
     }

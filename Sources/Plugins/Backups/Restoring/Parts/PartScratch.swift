@@ -14,7 +14,7 @@ struct PartScratch: Sendable {
         var status = stat()
         guard unsafe lstat(path, &status) == 0, status.st_uid == geteuid(),
             status.st_mode & S_IFMT == S_IFDIR
-        else { throw CommandError("\(path) is in the way, and is not a folder of yours") }
+        else { throw HostError("\(path) is in the way, and is not a folder of yours") }
         (self.path, lock) = (path, try DirectoryLock(path: path + "/lock", holder: command))
         for name in try Files.entries(path) where name != "lock" { Files.remove("\(path)/\(name)") }
         StopSignals.whenRaised {

@@ -75,12 +75,12 @@ package struct PartWorkflow {
         case .unattended: break
         }
         do { for step in steps { try step.recovery.stage() } } catch {
-            throw CommandError("nothing was changed: \(CommandError(wrapping: error).message)")
+            throw HostError("nothing was changed: \(HostError(wrapping: error).message)")
         }
         var problems: [String] = []
         for (index, step) in steps.enumerated() {
             do { problems += try commit(step, mode, report) } catch let error where index > 0 {
-                let cause: String = CommandError(wrapping: error).message
+                let cause: String = HostError(wrapping: error).message
                 problems.append("\(step.recovery.title) is not restored: \(cause)")
             }
         }

@@ -28,13 +28,13 @@ package enum VolumeExtraction {
             try Files.resolvedIfPresent(absolute) ?? "/" + absolute.pathParts.joined(separator: "/")
         if try Files.isPresent(target) {
             guard Files.isDirectory(target), try Files.entries(target).isEmpty else {
-                throw CommandError("\(folder) is not an empty folder")
+                throw HostError("\(folder) is not an empty folder")
             }
             // The volume's directory takes the folder's place.
             guard target != currentDirectory(),
                 Files.identity(target)?.first == Files.identity(Files.folder(of: target))?.first
             else {
-                throw CommandError(
+                throw HostError(
                     "\(folder) is a mount point or the current folder; name a new folder in it")
             }
         }

@@ -59,20 +59,20 @@ final class VolumeSwap: Sendable {
     func send(_ body: JSON, query: String) throws -> RestoreAnswer {
         let bytes: Bytes = body.bytes()
         guard bytes.count <= HistoryRequest.restoreBytesMax else {
-            throw CommandError("the objects take over \(HistoryRequest.restoreBytesMax >> 20) MiB")
+            throw HostError("the objects take over \(HistoryRequest.restoreBytesMax >> 20) MiB")
         }
         do {
             return RestoreAnswer(
                 try call("POST", "\(HistoryRequest.restorePath)?\(query)", body: bytes))
         } catch let refusal as KubernetesClient.Refusal where refusal.status == 405 {
-            throw CommandError("the server is older than 0.5; upgrade it")
+            throw HostError("the server is older than 0.5; upgrade it")
         }
     }
 
     /// Throws unless every node still has what was staged there.
     func verify() throws {
         for place in staged.withLock({ $0 }) where try nodes.call(.keep, place).place != .staged {
-            throw CommandError("node \(place.node) no longer has the copied data")
+            throw HostError("node \(place.node) no longer has the copied data")
         }
     }
 
@@ -84,7 +84,7 @@ final class VolumeSwap: Sendable {
         {
             throw refusal
         } catch {
-            throw CommandError("\(error); `martlet changes -A` shows whether it was stored")
+            throw HostError("\(error); `martlet changes -A` shows whether it was stored")
         }
     }
 

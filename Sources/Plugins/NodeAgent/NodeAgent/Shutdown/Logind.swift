@@ -65,7 +65,7 @@ enum Logind {
                 if let pid = holder.pid { kill(pid, SIGKILL) }
             }
         }
-        if !Task.isCancelled { throw CommandError("systemd-inhibit has ended: \(lastLine)") }
+        if !Task.isCancelled { throw HostError("systemd-inhibit has ended: \(lastLine)") }
     }
 
     /// The process ends with the calling thread, and its child ends with it.
@@ -84,7 +84,7 @@ enum Logind {
             return (pid, ends[0])
         } catch {
             close(ends[0])
-            throw CommandError("cannot run systemd-inhibit: \(errnoText(error.code))")
+            throw HostError("cannot run systemd-inhibit: \(errnoText(error.code))")
         }
     }
 

@@ -83,7 +83,7 @@ extension NodeAgent {
         let result = try await HostProgram.run(
             "systemctl", ["is-system-running"], within: Self.systemdPatience)
         guard !result.output.isEmpty, !result.outputText.hasPrefix("unknown") else {
-            throw CommandError("systemctl does not know the state: \(result.errorText)")
+            throw HostError("systemctl does not know the state: \(result.errorText)")
         }
         return result.outputText.hasPrefix("stopping")
     }

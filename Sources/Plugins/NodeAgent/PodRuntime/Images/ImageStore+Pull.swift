@@ -29,7 +29,7 @@ extension ImageStore {
                 if !failures.contains("\(error)") { failures.append("\(error)") }
             }
         }
-        throw CommandError(failures.joined(separator: "; "))
+        throw HostError(failures.joined(separator: "; "))
     }
 
     /// After a stall: later pulls from the image's registry begin at its next mirror.

@@ -50,16 +50,16 @@ package struct ArchiveIndex {
             }
             guard let name else { continue }
             guard let reference = ImageReference(name), !RegistryRules.isAlias(name) else {
-                throw CommandError("\"\(name.prefix(300))\" is not a valid image name")
+                throw HostError("\"\(name.prefix(300))\" is not a valid image name")
             }
             groups[reference, default: []].append(entry)
         }
         if let extraName, groups[extraName] == nil { groups[extraName] = entries }
         guard !groups.isEmpty else {
-            throw CommandError("the archive names no image; give one with --tag or --name")
+            throw HostError("the archive names no image; give one with --tag or --name")
         }
         if groups.keys.contains(where: { $0.description == BuiltInImages.sandbox }) {
-            throw CommandError(
+            throw HostError(
                 "\(BuiltInImages.sandbox) is the sandbox image, which each node builds for itself")
         }
         var images: [String: ImportedImage] = [:]
@@ -86,9 +86,9 @@ package struct ArchiveIndex {
             let others: [String] = Set(all.map(\.platform)).subtracting(["unknown/unknown"])
                 .sorted()
             guard fitting.isEmpty, !others.isEmpty else {
-                throw CommandError("the image \(name) is incomplete in the archive")
+                throw HostError("the image \(name) is incomplete in the archive")
             }
-            throw CommandError(
+            throw HostError(
                 "the archive holds \(name) for \(others.joined(separator: ", ")), and this host"
                     + " needs \(platforms[0])")
         }
@@ -105,7 +105,7 @@ package struct ArchiveIndex {
     private mutating func candidates(in entries: [JSON], depth: Int) throws -> [Candidate] {
         descriptorsSeen += entries.count
         guard depth < Self.depthMax, descriptorsSeen <= Self.descriptorsMax else {
-            throw CommandError("the archive's index is too large or too deeply nested")
+            throw HostError("the archive's index is too large or too deeply nested")
         }
         var found: [Candidate] = []
         for entry in entries {
@@ -143,7 +143,7 @@ package struct ArchiveIndex {
 
     private static func digest(of descriptor: JSON) throws -> String {
         guard let digest: String = descriptor["digest"]?.stringValue else {
-            throw CommandError(
+            throw HostError(
                 "an index or a manifest of the archive has an entry without a digest")
         }
         return digest

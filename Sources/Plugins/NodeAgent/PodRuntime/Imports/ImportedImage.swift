@@ -33,7 +33,7 @@ package struct ImportedImage: Sendable, Hashable {
     static func path(ofBlob digest: String) throws -> String {
         let hex: Substring = digest.dropFirst("sha256:".count)
         guard digest.hasPrefix("sha256:"), hex.utf8.count == 64, hex.allSatisfy(\.isHexDigit) else {
-            throw CommandError("\"\(digest.prefix(100))\" is not a SHA-256 digest")
+            throw HostError("\"\(digest.prefix(100))\" is not a SHA-256 digest")
         }
         return "blobs/sha256/" + hex
     }
@@ -46,7 +46,7 @@ extension ImportedImage {
     /// Empty only if the list is empty or there is no such file. Blocking.
     static func readList(_ path: String) throws -> [ImportedImage] {
         guard let text: String = try Files.readTextIfPresent(path) else { return [] }
-        let damage = CommandError(
+        let damage = HostError(
             "\(path) is damaged or newer than this martlet; delete it, and import the images again")
         guard let json = try? JSON.parse(text), json["format"]?.intValue == formatVersion,
             let images: [JSON] = json["images"]?.arrayValue

@@ -62,7 +62,7 @@ package struct NodeImports: Sendable {
             }
         }
         guard failures.isEmpty else {
-            throw CommandError("cannot load the imported " + failures.joined(separator: "; "))
+            throw HostError("cannot load the imported " + failures.joined(separator: "; "))
         }
         try await removeReplaced(plan)
     }

@@ -47,7 +47,7 @@ final class UnpackedArchive {
     func verified(_ digest: String) throws -> String {
         guard let path: String = try blob(digest),
             try hashed[digest] != nil || describe(path, as: "")["digest"] == .string(digest)
-        else { throw CommandError("the archive's blob \(digest) is damaged") }
+        else { throw HostError("the archive's blob \(digest) is damaged") }
         return path
     }
 
@@ -88,7 +88,7 @@ final class UnpackedArchive {
         var status = stat()
         guard path.hasPrefix(root + "/"), unsafe stat(path, &status) == 0,
             status.st_mode & S_IFMT == S_IFREG
-        else { throw CommandError("\(name) is not a plain file within the archive") }
+        else { throw HostError("\(name) is not a plain file within the archive") }
         return path
     }
 
@@ -98,17 +98,17 @@ final class UnpackedArchive {
 
     private static func parse(_ path: String, named name: String) throws -> JSON {
         let bytes: Bytes = try Files.read(path)
-        do { return try JSON.parse(bytes) } catch { throw CommandError("\(name): \(error)") }
+        do { return try JSON.parse(bytes) } catch { throw HostError("\(name): \(error)") }
     }
 
     /// Makes the OCI manifests that the format of Podman, and of Docker before release 25, lacks.
     private func entriesOfDocker() throws -> [JSON] {
         guard let images: [JSON] = try document("manifest.json")?.arrayValue else {
-            throw CommandError("it is no archive of images: it has no index.json or manifest.json")
+            throw HostError("it is no archive of images: it has no index.json or manifest.json")
         }
         func part(_ name: JSON?) throws -> String {
             guard let path: String = try name?.stringValue.flatMap(file) else {
-                throw CommandError("the archive lacks \(name ?? "Config") of its manifest.json")
+                throw HostError("the archive lacks \(name ?? "Config") of its manifest.json")
             }
             return path
         }

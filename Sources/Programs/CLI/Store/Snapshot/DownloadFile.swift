@@ -9,24 +9,24 @@ struct DownloadFile {
     private let descriptor: Int32
 
     /// Keeps what an earlier download has left there.
-    init(_ path: String) throws(CommandError) {
+    init(_ path: String) throws(HostError) {
         self.path = path
         descriptor = unsafe open(path, O_RDWR | O_CREAT | O_NOFOLLOW | O_CLOEXEC, 0o600)
         guard descriptor >= 0 else { throw Files.failure("cannot write", path) }
     }
 
     /// `FILE.part`, which `finish` makes the file that the user has named.
-    init(partOf output: OutputPath) throws(CommandError) { try self.init(output.file + ".part") }
+    init(partOf output: OutputPath) throws(HostError) { try self.init(output.file + ".part") }
 
     var bytes: UInt64 { UInt64(max(0, lseek(descriptor, 0, SEEK_END))) }
 
     func close() { Glibc.close(descriptor) }
 
-    func clear() throws(CommandError) {
+    func clear() throws(HostError) {
         guard ftruncate(descriptor, 0) == 0 else { throw Files.failure("cannot write", path) }
     }
 
-    func write(_ bytes: Bytes, at offset: UInt64) throws(CommandError) {
+    func write(_ bytes: Bytes, at offset: UInt64) throws(HostError) {
         var done: Int = 0
         while done < bytes.count {
             let count: Int = unsafe bytes[done...].withUnsafeBytes {
@@ -38,7 +38,7 @@ struct DownloadFile {
     }
 
     /// Gives it its final name, in a way that survives a power cut.
-    func finish(as output: OutputPath) throws(CommandError) {
+    func finish(as output: OutputPath) throws(HostError) {
         let file: String = output.file
         guard fsync(descriptor) == 0 else { throw Files.failure("cannot sync", path) }
         guard unsafe rename(path, file) == 0 else { throw Files.failure("cannot write", file) }

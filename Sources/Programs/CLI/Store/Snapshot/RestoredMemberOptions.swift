@@ -29,12 +29,12 @@ struct RestoredMemberOptions: ParsableArguments {
     }
 
     /// The new cluster, and this member in it.
-    func layout() throws(CommandError) -> (ClusterLayout, ClusterLayout.Replica) {
+    func layout() throws(HostError) -> (ClusterLayout, ClusterLayout.Replica) {
         let options: EtcdOptions
         do {
             options = try EtcdOptions(try EtcdFlags(arguments: arguments, environment: [:]))
         } catch {
-            throw CommandError("\(error)")
+            throw HostError("\(error)")
         }
         let members: [ReplicaMember] = options.members.map {
             ReplicaMember(

@@ -29,7 +29,7 @@ extension SnapshotResumeNote {
             bytes: bytes, isCopy: words.last == "copy")
     }
 
-    func write(beside part: String) throws(CommandError) {
+    func write(beside part: String) throws(HostError) {
         let mark: String = isCopy ? " copy" : ""
         let text = "\(endpoint.host) \(endpoint.port) \(hexadecimal(token)) \(bytes)\(mark)\n"
         try Files.save(Self.path(of: part), text: text, mode: 0o600)

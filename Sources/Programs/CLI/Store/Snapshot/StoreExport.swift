@@ -34,7 +34,7 @@ struct StoreExport: ReportingCommand {
         do {
             done = try await download(connection, into: part)
             do throws(EtcdDatabaseError) { try EtcdDatabase.checkHash(part.path) } catch {
-                throw CommandError("what came is not whole: \(error)")
+                throw HostError("what came is not whole: \(error)")
             }
             try part.finish(as: output)
             print("exported revision \(done.revision), \(byteText(done.bytes)) to \(output)")
@@ -43,7 +43,7 @@ struct StoreExport: ReportingCommand {
             throw error
         }
         if let source = done.copySource {
-            throw CommandError.possiblyBehind(output.description, from: source)
+            throw HostError.possiblyBehind(output.description, from: source)
         }
     }
 
@@ -51,7 +51,7 @@ struct StoreExport: ReportingCommand {
     /// copy.
     private func download(
         _ connection: StoreConnection, into part: DownloadFile
-    ) async throws(CommandError) -> DatabaseDownload.Done {
+    ) async throws(HostError) -> DatabaseDownload.Done {
         var reasons: [String] = []
         var hasMetService: Bool = false
         for takesCopy in [false, true] where !hasMetService {
@@ -73,7 +73,7 @@ struct StoreExport: ReportingCommand {
                 }
             }
         }
-        throw CommandError("no replica gave a snapshot: \(reasons.joined(separator: "; "))")
+        throw HostError("no replica gave a snapshot: \(reasons.joined(separator: "; "))")
     }
 }
 

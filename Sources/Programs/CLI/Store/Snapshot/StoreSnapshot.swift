@@ -27,21 +27,21 @@ func validateNewStore(replicas: Int?, bumpRevision: Int64) throws {
 }
 
 /// As `InputPath.readable`, with the exit code of a snapshot that cannot be read.
-private func readableSnapshot(_ name: String) throws(CommandError) -> String {
+private func readableSnapshot(_ name: String) throws(HostError) -> String {
     do { return try InputPath.readable(name) } catch {
-        throw CommandError("no snapshot can be read: \(error)", exitCode: 2)
+        throw HostError("no snapshot can be read: \(error)", kind: .unreadableInput)
     }
 }
 
 /// Checks a snapshot file; a damaged one is one clear line.
-func snapshotStatus(_ path: String) throws(CommandError) -> SnapshotFile.Status {
+func snapshotStatus(_ path: String) throws(HostError) -> SnapshotFile.Status {
     do {
         return try SnapshotFile.status(path)
     } catch {
         switch error.code {
         case .badSnapshot, .corrupt:
-            throw CommandError("the snapshot is damaged: \(error)", exitCode: 1)
-        default: throw CommandError("no snapshot can be read: \(error)", exitCode: 2)
+            throw HostError("the snapshot is damaged: \(error)")
+        default: throw HostError("no snapshot can be read: \(error)", kind: .unreadableInput)
         }
     }
 }
@@ -72,7 +72,7 @@ struct StoreSnapshotStatus: ParsableCommand {
         print(json || writeOut == "json" ? text(of: status) : table(of: status))
     }
 
-    private func read() throws(CommandError) -> Status {
+    private func read() throws(HostError) -> Status {
         let file: String = try readableSnapshot(self.file)
         if let etcd = try DatabaseStatus.read(file) {
             return (etcd.header, UInt64(etcd.hash), etcd.bytes)

@@ -41,14 +41,14 @@ struct StoreSnapshotSave: ReportingCommand {
                     + " \(byteText(status.bytes)) to \(output)")
         } catch let error as SnapshotDownload.Interrupted {
             // What came for a pipe is not kept.
-            throw CommandError(output.isStream ? error.reasons : error.description)
+            throw HostError(output.isStream ? error.reasons : error.description)
         } catch {
             unsafe unlink(part.path)
             SnapshotResumeNote.remove(beside: part.path)
             throw error
         }
         if let source = download.copySource {
-            throw CommandError.possiblyBehind(output.description, from: source)
+            throw HostError.possiblyBehind(output.description, from: source)
         }
     }
 }
@@ -93,7 +93,7 @@ struct SnapshotDownload {
         }
         let text = "no replica gave a snapshot: \(reasons.joined(separator: "; "))"
         guard file.bytes > 0, SnapshotResumeNote(beside: file.path) != nil else {
-            throw CommandError(text)
+            throw HostError(text)
         }
         throw Interrupted(
             reasons: text,
@@ -104,7 +104,7 @@ struct SnapshotDownload {
     /// False, with one more reason unless it is there already, if this replica gave no snapshot.
     private mutating func download(
         from endpoint: GRPCChannel.Endpoint, isCopy: Bool, _ reasons: inout [String]
-    ) async throws(CommandError) -> Bool {
+    ) async throws(HostError) -> Bool {
         let channel = connection.channel(to: endpoint)
         defer { channel.close() }
         progress.say("\(endpoint.address) makes a snapshot ...")
@@ -125,7 +125,7 @@ struct SnapshotDownload {
     }
 
     /// Goes on with what an earlier process left; false if there is nothing, or nobody who has it.
-    private mutating func goOn(_ reasons: inout [String]) async throws(CommandError) -> Bool {
+    private mutating func goOn(_ reasons: inout [String]) async throws(HostError) -> Bool {
         let received: UInt64 = file.bytes
         guard let note = SnapshotResumeNote(beside: file.path), received > 0,
             received <= note.bytes,
@@ -156,7 +156,7 @@ struct SnapshotDownload {
     /// nil when everything is written, else why the replica was given up.
     private mutating func read(
         _ opened: SnapshotResumeNote, from start: UInt64, _ channel: GRPCChannel
-    ) async throws(CommandError) -> String? {
+    ) async throws(HostError) -> String? {
         copySource = opened.isCopy ? opened.endpoint : nil
         var offset = start
         var failures = 0
@@ -167,7 +167,7 @@ struct SnapshotDownload {
             try room.take(opened.bytes.saturatingSubtract(start))
         } catch {
             await close(opened, channel)
-            throw CommandError(error.description)
+            throw HostError(error.description)
         }
         defer { room.release() }
         while offset < opened.bytes {

@@ -1,0 +1,48 @@
+package import Host
+
+/// What the user can do next about an error or a notice. The command line words each case, in
+/// `Remedy+Advice.swift`, with commands that reach the right cluster.
+package enum Remedy: Sendable, Equatable, Codable {
+    case start
+    /// Stop the cluster, and try again.
+    case stopFirst
+    /// Stop a cluster that is of no use as it is.
+    case stop
+    case seeStatus
+}
+
+extension HostError {
+    package init(_ message: String, kind: Kind = .failed, remedy: Remedy?) {
+        self.init(message, kind: kind)
+        self.remedy = remedy
+    }
+
+    package var remedy: Remedy? {
+        get { attachment as? Remedy }
+        set { attachment = newValue }
+    }
+}
+
+extension HostError: Codable, Equatable {
+    private enum CodingKeys: CodingKey { case message, kind, remedy }
+
+    /// A child can be newer than its supervisor, so an unknown kind or remedy is left out.
+    package init(from decoder: any Decoder) throws {
+        let fields = try decoder.container(keyedBy: CodingKeys.self)
+        self.init(
+            try fields.decode(String.self, forKey: .message),
+            kind: (try? fields.decode(Kind.self, forKey: .kind)) ?? .failed,
+            remedy: try? fields.decode(Remedy.self, forKey: .remedy))
+    }
+
+    package func encode(to encoder: any Encoder) throws {
+        var fields = encoder.container(keyedBy: CodingKeys.self)
+        try fields.encode(message, forKey: .message)
+        try fields.encode(kind, forKey: .kind)
+        try fields.encodeIfPresent(remedy, forKey: .remedy)
+    }
+
+    package static func == (a: HostError, b: HostError) -> Bool {
+        (a.message, a.kind, a.remedy) == (b.message, b.kind, b.remedy)
+    }
+}
