@@ -33,6 +33,7 @@ struct UserDocumentTests {
         ("a: 1\n\u{feff}b: 2\n", 2, "a stray byte order mark"),
         ("a:\n\u{feff}b: 2\n", 2, "a stray byte order mark"),
         ("a: 1\n\u{feff}---\nb: 2\n", 2, "a stray byte order mark"),
+        ("a: 1\n---\n\u{feff}b: 2\nc: 3\n", 3, "a stray byte order mark"),
         ("{\n“a”: 1}", 2, "a curly quote (U+201C)"), ("a: \"x”\nb: 1\n", 1, "a curly quote"),
         ("a:\n– b\n", 2, "a typographic dash"),
     ])
@@ -96,6 +97,19 @@ struct UserDocumentTests {
     @Test func anotherMistakeIsNotBlamedOnWhatIsValid() {
         #expect(!problem("a: \"“x”\"\nb: 1\nc: d: e\n").contains("curly"))
         #expect(!problem("{\n\t\"a\": 1\n\t\"b\": 2\n}").contains("tab"))
+    }
+
+    @Test(arguments: ["Config\u{200b}Map", "\"Config\u{a0}Map\"", "web–1"])
+    func aSlipInsideARefusedWordIsNamed(word: String) {
+        #expect(names("a ", line: 2, UserDocument.remark(on: Bytes("a: 1\nb: \(word)".utf8))))
+        #expect(UserDocument.remark(on: Bytes("b: more than \(word)".utf8)) == "")
+    }
+
+    @Test(arguments: [true, false]) func jsonIsReadFromUTF16(isLittleEndian: Bool) throws {
+        let units = "\u{feff}{\"a\": \"\\ud83d\\ude00\"}".utf16
+            .map { isLittleEndian ? $0 : $0.byteSwapped }
+        let bytes: Bytes = units.flatMap { [UInt8($0 & 255), UInt8($0 >> 8)] }
+        #expect(try UserDocument.all(in: bytes).map(\.json) == [["a": "😀"]])
     }
 
     @Test func documentsKnowTheirLines() throws {

@@ -3,7 +3,7 @@ public import Basics
 /// A YAML or JSON document of a file that a person wrote. Manifests and configuration files are all
 /// read here, so that each error names its line and any typing slip that may be its cause.
 ///
-/// libyaml finds the documents, and reads UTF-8, or UTF-16 with a byte order mark.
+/// A file is in UTF-8, or in UTF-16 with a byte order mark. libyaml finds its documents.
 public struct UserDocument: Sendable {
     /// More than a request has room for, unless most of them are empty.
     static let countMax: Int = 100_000
@@ -16,9 +16,12 @@ public struct UserDocument: Sendable {
     public let repeatedKey: String?
     /// Describes the first value that looks like a typing slip, but that could be meant in prose.
     public let doubt: String?
+    /// Describes the first slip inside a word, such as a name.
+    var hint: String?
 
     /// The documents of a YAML stream, or JSON objects that follow each other.
-    public static func all(in bytes: Bytes) throws(JSONError) -> [UserDocument] {
+    public static func all(in file: Bytes) throws(JSONError) -> [UserDocument] {
+        let bytes: Bytes = utf16Text(file).map { Bytes($0.utf8) } ?? file
         // Some JSON, such as a surrogate pair, is not YAML 1.1.
         guard let objects: [UserDocument] = try jsonObjects(in: bytes) else {
             return try YAML.documents(in: bytes)
@@ -29,14 +32,28 @@ public struct UserDocument: Sendable {
     }
 
     /// What to add to the message of whoever has refused the file's content: its first `doubt`,
-    /// or nothing.
+    /// a slip inside a word, or nothing.
     public static func remark(on bytes: Bytes) -> String {
-        let doubts: [String] = ((try? all(in: bytes)) ?? []).compactMap(\.doubt)
+        let documents: [UserDocument] = (try? all(in: bytes)) ?? []
+        let doubts: [String] = documents.compactMap(\.doubt) + documents.compactMap(\.hint)
         return doubts.first.map { "; " + $0 } ?? ""
     }
 
     static func requireRoom(after count: Int) throws(JSONError) {
         if count >= countMax { throw JSONError("there are over \(countMax) documents", at: 0) }
+    }
+
+    /// Nil unless the file is valid UTF-16 with a byte order mark.
+    private static func utf16Text(_ file: Bytes) -> String? {
+        let isLittleEndian: Bool = file.hasPrefix([0xff, 0xfe])
+        guard isLittleEndian || file.hasPrefix([0xfe, 0xff]), file.count.isMultiple(of: 2) else {
+            return nil
+        }
+        let units: [UInt16] = stride(from: 2, to: file.count, by: 2).map {
+            let unit: UInt16 = UInt16(file[$0]) << 8 | UInt16(file[$0 + 1])
+            return isLittleEndian ? unit.byteSwapped : unit
+        }
+        return String(validating: units, as: UTF16.self)
     }
 
     /// Nil if the file is to be read as YAML.

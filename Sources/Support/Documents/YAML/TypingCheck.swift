@@ -3,7 +3,7 @@ import Basics
 /// Finds the typing slips that YAML accepts with another meaning. A line that is indented with
 /// no-break spaces, for example, is a valid key of the outer mapping.
 ///
-/// It looks only at keys and at the edges of values without quotes. Any other text is data.
+/// It judges only keys and the edges of values without quotes. Any other text is data.
 struct TypingCheck {
     enum Place {
         case key
@@ -16,12 +16,17 @@ struct TypingCheck {
 
     /// Describes the first scalar that is a slip in a setting, but that could be meant in prose.
     private(set) var doubt: String?
+    /// Describes the first slip inside a single word, which matters only if that word is refused.
+    private(set) var hint: String?
 
     /// Throws for a scalar that nobody means as YAML reads it.
     mutating func visit(_ scalar: YAMLScalar, at place: Place, line: Int) throws(JSONError) {
-        guard scalar.isPlain, scalar.text.utf8.contains(where: { $0 >= 0x80 }),
-            let (slip, isCertain) = Self.judge(Array(scalar.text.unicodeScalars), at: place)
-        else { return }
+        guard scalar.text.utf8.contains(where: { $0 >= 0x80 }) else { return }
+        let text: [Unicode.Scalar] = Array(scalar.text.unicodeScalars)
+        if hint == nil, text.allSatisfy({ $0.isASCII ? $0 > " " : TypingSlip($0) != nil }) {
+            hint = text.lazy.compactMap { TypingSlip($0) }.first.map { "line \(line) has \($0)" }
+        }
+        guard scalar.isPlain, let (slip, isCertain) = Self.judge(text, at: place) else { return }
         let message: String =
             "line \(line): found \(slip); retype it, or put the text in straight quotes to keep it"
         if isCertain { throw JSONError(message, at: 0) }

@@ -54,16 +54,10 @@ public enum YAML {
                 expansion = composer.copied
             }
         } catch {
+            try refuseStrayMark(in: bytes, through: events.line)
             throw explain(error, in: bytes, at: events)
         }
-        // libyaml takes a byte order mark at the start of a line for one column of indentation,
-        // which only a comment is not changed by.
-        let mark: Bytes = [0x0a, 0xef, 0xbb, 0xbf]
-        for index in bytes.indices
-        where bytes[index...].starts(with: mark) && bytes.dropFirst(index + 4).first != 0x23 {
-            let line: Int = bytes[...index].count { $0 == 0x0a } + 1
-            throw JSONError("line \(line): found a stray byte order mark (U+FEFF)", at: 0)
-        }
+        try refuseStrayMark(in: bytes)
         // A slip in the first line can turn a whole file into one string.
         if let text = found.first(where: { $0.json.stringValue != nil }) {
             let remark: String = UserFile.remark(on: bytes, lines: text.line...text.line)
@@ -74,12 +68,27 @@ public enum YAML {
         return found
     }
 
+    /// libyaml takes a byte order mark at the start of a line for one column of indentation, which
+    /// only a comment is not changed by.
+    private static func refuseStrayMark(in bytes: Bytes, through last: Int = .max) throws(JSONError)
+    {
+        let mark: Bytes = [0x0a, 0xef, 0xbb, 0xbf]
+        let found: Int? = bytes.indices.first {
+            bytes[$0...].starts(with: mark) && bytes.dropFirst($0 + 4).first != 0x23
+        }
+        guard let found else { return }
+        let line: Int = bytes[...found].count { $0 == 0x0a } + 1
+        if line <= last {
+            throw JSONError("line \(line): found a stray byte order mark (U+FEFF)", at: 0)
+        }
+    }
+
     private static func explain(_ error: JSONError, in bytes: Bytes, at events: YAMLEvents)
         -> JSONError
     {
         var message = String(error.message.trimmingPrefix("yaml: "))
         if !message.hasPrefix("line ") { message = "line \(events.line): \(message)" }
-        // The lines of a file in UTF-16 are known to libyaml alone.
+        // The lines of a file in broken UTF-16 are known to libyaml alone.
         if let lines: ClosedRange<Int> = events.suspectLines, !bytes.contains(0) {
             let isTab: Bool = message.contains("tab char") || message.hasSuffix("start any token")
             message += UserFile.remark(on: bytes, lines: lines, forbidsTabs: isTab)
@@ -116,7 +125,9 @@ public enum YAML {
             let repeated: String? = zip(repeatedKeys, duplicates).map {
                 "\($0): duplicate field \($1)"
             }.first
-            return UserDocument(line: line, json: json, repeatedKey: repeated, doubt: typing?.doubt)
+            return UserDocument(
+                line: line, json: json, repeatedKey: repeated, doubt: typing?.doubt,
+                hint: typing?.hint)
         }
 
         private mutating func check(_ event: YAMLEvents.Event, at place: TypingCheck.Place)
