@@ -10,7 +10,9 @@ import Testing
 struct LoginTests {
     private static let password = Bytes("secret".utf8)
 
-    private func withUsers(_ body: (GRPCChannel) async throws -> Void) async throws {
+    private func withUsers(secret: Bytes = [2], _ body: (GRPCChannel) async throws -> Void)
+        async throws
+    {
         try await withServedStore { store, port in
             let auth = KeyspaceAuth(store)
             let hash = try #require(Bcrypt.hash(Self.password))
@@ -19,7 +21,7 @@ struct LoginTests {
                 AuthChange.addUser(AuthState.root, passwordHash: hash),
                 .grantRole(user: AuthState.root, role: AuthState.root),
                 .addUser(bytes("b"), passwordHash: otherHash),
-                .enable(secret: [2]),
+                .enable(secret: secret),
             ] { auth.change(change, by: store.keyspace.auth.permit(AuthState.root)) { _ in } }
             try await withChannel(port, body)
         }
@@ -44,6 +46,13 @@ struct LoginTests {
             guard let first = await group.next() else { return [] }
             await meanwhile()
             return await group.reduce(into: [first]) { $0.append($1) }
+        }
+    }
+
+    @Test func `The first logins commit a missing secret`() async throws {
+        try await withUsers(secret: []) { channel in
+            let answers = await logIn(channel, bytes("b"), [Self.password, Self.password])
+            #expect(answers == [nil, nil])
         }
     }
 

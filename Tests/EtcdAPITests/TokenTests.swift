@@ -31,6 +31,16 @@ private final class Hands: Sendable {
         return state
     }
 
+    @Test func noTokenIsGoodUntilASecretIsCommitted() throws {
+        var state = try state(secret: [])
+        let table = TokenTable(lifeSeconds: 300)
+        #expect(table.issue(for: Self.user, state) == nil)
+        for secret: Bytes in [[1], [2]] { try state.apply(.enable(secret: secret)) }
+        #expect(state.secret == [1])
+        let token = try #require(table.issue(for: Self.user, state))
+        #expect(isGood(token, table, state))
+    }
+
     private func isGood(_ token: String, _ table: TokenTable, _ state: AuthState) -> Bool {
         (try? table.permit(token, AuthSnapshot(state)))?.user == Self.user
     }

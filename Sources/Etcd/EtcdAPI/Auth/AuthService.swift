@@ -129,8 +129,19 @@ struct AuthService: Sendable {
             switch result {
             case .failure(StoreError.outOfService): authenticateByCopy(request, reply)
             case .failure(let error): reply(GRPCStatus(error))
+            case .success(let snapshot) where snapshot.state.lacksSecret:
+                commitSecret(snapshot, reply) { authenticate(request, reply) }
             case .success(let snapshot): authenticate(request, snapshot, reply)
             }
+        }
+    }
+
+    /// Of several members that do this at once, the first one's secret counts.
+    private func commitSecret(
+        _ snapshot: AuthSnapshot, _ reply: GRPCReply, then next: @escaping @Sendable () -> Void
+    ) {
+        auth.change(.enable(secret: SimpleMint.newSecret()), by: snapshot.permit(AuthState.root)) {
+            if case .failure(let error) = $0 { reply(GRPCStatus(error)) } else { next() }
         }
     }
 

@@ -67,9 +67,11 @@ private struct Token {
         guard issued < 1 << 40 else { return nil }
     }
 
-    /// As text, signed under this state; nil if the state does not know the user.
+    /// As text, signed under this state; nil if the state has no secret or no such user.
     func signed(_ auth: AuthState) -> String? {
-        guard auth.isEnabled, let hash = auth.users[user]?.passwordHash else { return nil }
+        guard auth.isEnabled, !auth.lacksSecret, let hash = auth.users[user]?.passwordHash else {
+            return nil
+        }
         var signed = ByteWriter()
         signed.writeCounted(salt)
         signed.writeBigEndian(issued)

@@ -1,6 +1,5 @@
 package import Basics
 import Bolt
-import Crypto
 import Documents
 import EtcdMessages
 package import Keyspace
@@ -83,13 +82,6 @@ extension EtcdDatabase {
         auth.version = auth.revision
         if auth.isEnabled { auth.secret = SimpleMint.newSecret() }
         return auth
-    }
-
-    /// A secret for tokens at which every member arrives by itself. A token's signature also covers
-    /// its user's password hash, whose salt is random, so none can be forged even if this is known.
-    static func commonSecret(_ auth: AuthState) -> Bytes {
-        let hashes: Bytes = inOrder(auth.users).flatMap { $0.value.passwordHash ?? [] }
-        return Bytes(SHA256.hash(data: Bytes("martlet token secret".utf8) + hashes))
     }
 }
 

@@ -27,7 +27,8 @@ extension EtcdDatabase {
     ) throws -> Imported {
         try read(path, into: keyspace, checksHash: checksHash) { own in
             guard var auth = own else { return nil }
-            if auth.isEnabled, isOneOfSeveral { auth.secret = commonSecret(auth) }
+            // The members commit a random one at the first login.
+            if isOneOfSeveral { auth.secret = [] }
             return auth
         }
     }

@@ -2,7 +2,7 @@ public import Basics
 
 /// One change of users, roles, or whether they count. Passwords come hashed.
 public enum AuthChange: Sendable, Hashable {
-    /// With the secret that tokens are signed with from now on.
+    /// With the secret that tokens are signed with from now on, unless there is one already.
     case enable(secret: Bytes)
     case disable
     /// Without a hash the user has no password, and logs in by certificate only.

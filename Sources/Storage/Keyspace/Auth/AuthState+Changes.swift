@@ -32,7 +32,7 @@ extension AuthState {
     }
 
     private mutating func enable(_ secret: Bytes) throws(StoreError) {
-        guard !isEnabled else { return }
+        guard !isEnabled || lacksSecret && !secret.isEmpty else { return }
         guard users[Self.root] != nil else { throw .rootUserNotFound }
         guard isRoot(Self.root) else { throw .rootRoleNotFound }
         isEnabled = true

@@ -25,6 +25,9 @@ public struct AuthState: Sendable, Hashable {
     /// What tokens are signed with.
     public var secret = Bytes()
 
+    /// So it is after several members were restored from etcd's snapshot, until the first login.
+    public var lacksSecret: Bool { isEnabled && secret.isEmpty }
+
     public init() {}
 
     /// Whether the user has the role `root`, which may do everything.
