@@ -104,7 +104,31 @@ import Testing
         let beyond = try restored(history, .time(history.milliseconds + 5000))
         #expect(beyond.prepared.notes.count == 1)
         #expect(!beyond.prepared.hasSkippedFiles)
+        guard case .archiveEnds(let last) = beyond.prepared.shortfall else {
+            Issue.record("a time beyond the archive counts as reached")
+            return
+        }
+        #expect(try restored(history, .time(last)).prepared.shortfall == nil)
         #expect(beyond.hash == history.states.last?.hash)
+    }
+
+    @Test(arguments: [false, true])
+    func onlyADamagedSnapshotWithLaterWritesIsAShortfall(hitsHeader: Bool) throws {
+        let history = try History(seed: 3)
+        var paths: [String] = []
+        for _ in 0..<3 {
+            for _ in 0..<20 { try history.step() }
+            paths.append(try history.saveSnapshot())
+        }
+        for (path, shortfall) in [(paths[0], nil), (paths[2], paths[2])] {
+            let name = "snapshots/" + (path.split(separator: "/").last ?? "")
+            var bytes = try history.directory.read(name)
+            bytes[hitsHeader ? 0 : bytes.count / 2] ^= 1
+            try history.directory.write(name, bytes)
+            #expect(
+                try restored(history, .everything).prepared.shortfall
+                    == shortfall.map { .unusable(path: $0) })
+        }
     }
 
     @Test func aMissingArchiveFileIsNamedAndADamagedSnapshotPassedOver() throws {
@@ -126,6 +150,9 @@ import Testing
         #expect(passed.hash == history.states.last?.hash)
         #expect(passed.prepared.notes.first?.contains(name) == true)
         #expect(passed.prepared.hasSkippedFiles)
+        // The archive has all that the damaged snapshot had.
+        #expect(passed.prepared.shortfall == nil)
+        #expect(try restored(history, .everything).prepared.shortfall == nil)
         // Without the second file of the archive there is a gap.
         let second = try ArchiveFile.all(in: history.snapshots)[1]
         let content = String(second.path.split(separator: "/").last ?? "")

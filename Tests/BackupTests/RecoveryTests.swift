@@ -49,6 +49,7 @@ import Testing
         let (result, _) = try recovered(history)
         #expect(result.committed == 50 && result.uncertain == 1)
         #expect(result.notes.first?.hasSuffix(": no data is missing") == true)
+        #expect(!result.isPartial)
     }
 
     @Test func aStateThatDifferedFromTheOthersIsSaid() throws {
@@ -58,6 +59,7 @@ import Testing
         #expect(try recovered(history).0.notes == [])
         try history.directory.write("replica-1/diverged", Bytes("entry 9\n".utf8))
         #expect(try recovered(history).0.notes.first?.contains("differed from the other") == true)
+        #expect(try recovered(history).0.isPartial)
     }
 
     @Test func aDamagedKeyspaceIsPassedOverForTheLog() throws {

@@ -26,6 +26,8 @@ public struct Recovery: Sendable {
         public var committed: UInt64
         public var uncertain: UInt64
         public var notes: [String]
+        /// Whether damage has cost entries, or the state is known to differ. The notes say which.
+        public var isPartial: Bool
     }
 
     /// - Parameter scratch: an empty folder for what is made on the way.
@@ -33,7 +35,8 @@ public struct Recovery: Sendable {
         var log = try ReplicaLog.scan(replica + "/log", .goOn)
         let (base, baseText, found) = try saveBase(log, scratch)
         var notes = found
-        if FolderContent.exists(replica + "/diverged") {
+        var isPartial: Bool = FolderContent.exists(replica + "/diverged")
+        if isPartial {
             notes.append(
                 "\(replica) had a state that differed from the other replicas', and waited for"
                     + " theirs: compare what follows with what you know")
@@ -48,6 +51,7 @@ public struct Recovery: Sendable {
             } else {
                 log = try ReplicaLog.scan(replica + "/log", .stop)
                 notes.append("\(damage.error): the entries from there on are not used")
+                isPartial = true
             }
         }
         let state = try Backup.keyspace { () throws(KeyspaceError) in
@@ -61,6 +65,9 @@ public struct Recovery: Sendable {
             log.entries.filter { $0.index > state.appliedIndex && $0.index <= limit },
             from: replica + "/log")
         try replay.finish()
+        if !isPartial, state.appliedIndex < commit {
+            notes.append("the log ends before its committed entry \(commit)")
+        }
         let clusterID = log.clusterID
         let path = scratch + "/recovered.snapshot"
         let header = try Backup.keyspace { () throws(KeyspaceError) in
@@ -71,7 +78,8 @@ public struct Recovery: Sendable {
         }
         return Recovered(
             path: path, header: header, base: baseText, committed: min(commit, header.index),
-            uncertain: header.index - min(commit, header.index), notes: notes)
+            uncertain: header.index - min(commit, header.index), notes: notes,
+            isPartial: isPartial || header.index < commit)
     }
 
     /// The keyspace file if it can be trusted and every record in it is intact, else the newest

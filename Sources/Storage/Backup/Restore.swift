@@ -16,8 +16,8 @@ public struct Restore: Sendable {
     /// The bump is repeated until the revision is in a later multiple of it than this one.
     public var overtakenRevision: Int64 = 0
     public var marksCompacted = false
-    /// Names the keys of the restored state that the new cluster must not have.
-    package var outdatedKeys: (@Sendable (Keyspace) throws -> [KeyRange])?
+    /// The writes that keep the restored state from making ended credentials valid again.
+    package var revocations: (@Sendable (Keyspace) throws -> [Operation])?
 
     public init(source: String, archives: [String], goal: RestoreGoal) {
         self.source = source
@@ -45,13 +45,24 @@ public struct Restore: Sendable {
         public var notes: [String] = []
         /// Whether a damaged or misnamed file was left out. The notes name it.
         public var hasSkippedFiles: Bool = false
+        /// Why writes that were asked for may be missing; nil if the goal was reached.
+        public var shortfall: Shortfall?
+        /// Files that were left out, with the entry that each reaches to if that is known.
+        var skipped: [(path: String, index: UInt64?)] = []
+    }
+
+    public enum Shortfall: Sendable, Hashable {
+        /// A damaged or misnamed file may hold later writes.
+        case unusable(path: String)
+        /// Nothing is known of the time after this one, in milliseconds since 1970.
+        case archiveEnds(milliseconds: UInt64)
     }
 
     /// - Parameter scratch: an empty folder for what is made on the way.
     public func prepare(scratch: String) throws(BackupError) -> Prepared {
         var prepared = try chooseSnapshot()
         let isAsSaved: Bool = goal == .snapshot && bumpRevision == 0 && !marksCompacted
-        if isAsSaved, outdatedKeys == nil { return prepared }
+        if isAsSaved, revocations == nil { return prepared }
         let directory = scratch + "/keyspace"
         let base = prepared.base
         _ = try Backup.keyspace { () throws(KeyspaceError) in
@@ -66,7 +77,7 @@ public struct Restore: Sendable {
             bumpRevision > 0 ? overtakenRevision / bumpRevision - state.revision / bumpRevision : 0
         let (bump, marks) = (bumpRevision * (1 + max(0, behind)), marksCompacted)
         let saved: Int64 = state.revision
-        try deleteOutdatedKeys(in: state)
+        try revoke(in: state)
         if isAsSaved, state.revision == saved { return prepared }
         let clusterID = prepared.header.clusterID
         let path = scratch + "/restored.snapshot"
@@ -83,17 +94,16 @@ public struct Restore: Sendable {
     }
 
     /// Takes one revision, if there are any.
-    private func deleteOutdatedKeys(in state: Keyspace) throws(BackupError) {
+    private func revoke(in state: Keyspace) throws(BackupError) {
         do {
-            guard let ranges: [KeyRange] = try outdatedKeys?(state), !ranges.isEmpty else { return }
-            let request = TransactionRequest(
-                success: ranges.map { .deleteRange(DeleteRangeRequest($0)) })
+            guard let writes: [Operation] = try revocations?(state), !writes.isEmpty else { return }
+            let request = TransactionRequest(success: writes)
             let entry = AppliedEntry(
                 index: state.appliedIndex + 1, term: state.appliedTerm,
                 command: .transaction(request))
             for case .transaction(let result) in try state.apply([entry]) { _ = try result.get() }
         } catch {
-            throw BackupError("cannot delete the keys that a restore makes invalid: \(error)")
+            throw BackupError("cannot end the credentials that a restore makes invalid: \(error)")
         }
     }
 
@@ -112,6 +122,7 @@ public struct Restore: Sendable {
         var candidates: [(path: String, header: SnapshotHeader)] = []
         var tooLate: [(path: String, header: SnapshotHeader)] = []
         var notes: [String] = []
+        var unreadable: [String] = []
         for name in try FolderContent.names(source) where name.hasSuffix(".snapshot") {
             let path = source + "/" + name
             do throws(KeyspaceError) {
@@ -123,6 +134,7 @@ public struct Restore: Sendable {
                 }
             } catch {
                 notes.append("passed over: \(error.message)")
+                unreadable.append(path)
             }
         }
         if let cluster = candidates.first?.header.clusterID,
@@ -131,12 +143,17 @@ public struct Restore: Sendable {
             candidates.removeAll { $0.header.index >= late.index }
         }
         candidates.sort { $0.header.index > $1.header.index }
-        for (path, _) in candidates {
+        for (place, (path, _)) in candidates.enumerated() {
             do throws(KeyspaceError) {
                 let header = try SnapshotFile.verify(path)
-                return Prepared(
-                    path: path, header: header, base: path, notes: notes,
-                    hasSkippedFiles: !notes.isEmpty)
+                var prepared = Prepared(path: path, header: header, base: path)
+                (prepared.notes, prepared.hasSkippedFiles) = (notes, !notes.isEmpty)
+                prepared.skipped =
+                    candidates[..<place].map { ($0.path, $0.header.index) }
+                    + unreadable.filter { Self.revision(named: $0) ?? .max > header.revision }
+                    .map { ($0, nil) }
+                prepared.shortfall = prepared.skipped.first.map { .unusable(path: $0.path) }
+                return prepared
             } catch {
                 notes.append("passed over: \(error.message)")
             }
@@ -148,6 +165,13 @@ public struct Restore: Sendable {
         }
         let reasons = notes.isEmpty ? "" : " (\(notes.joined(separator: "; ")))"
         throw BackupError("\(source) holds no snapshot to begin with\(reasons)")
+    }
+
+    /// The revision in the name of a scheduled snapshot.
+    private static func revision(named path: String) -> Int64? {
+        path.split(separator: "-revision-").dropFirst().last.flatMap {
+            Int64($0.dropLast(".snapshot".count))
+        }
     }
 
     /// Why the goal lies before a snapshot; nil if it does not.
@@ -209,6 +233,7 @@ public struct Restore: Sendable {
             for name in try ArchiveFile.namesPassedOver(in: folder) {
                 prepared.notes.append("passed over: \(folder)/\(name) is not named as an archive")
                 prepared.hasSkippedFiles = true
+                prepared.skipped.append(("\(folder)/\(name)", nil))
             }
         }
         for file in files where file.last > from {
@@ -220,6 +245,11 @@ public struct Restore: Sendable {
         prepared.replayed = state.appliedIndex - from
         prepared.milliseconds = replay.milliseconds
         prepared.nextMilliseconds = replay.nextMilliseconds
+        let ahead: String? = prepared.skipped.first { path, index in
+            index.map { $0 > state.appliedIndex }
+                ?? (Self.revision(named: path) ?? .max > state.revision)
+        }?.path
+        prepared.shortfall = replay.isReached ? nil : ahead.map { .unusable(path: $0) }
         try check(state, replay, &prepared)
     }
 
@@ -247,7 +277,9 @@ public struct Restore: Sendable {
                         + " \(WallTime.text(milliseconds: to)): times between came twice, and"
                         + " what came the second time counts as later than all of them")
             }
-            guard !replay.isReached else { return }
+            let known: UInt64 = max(replay.milliseconds, prepared.header.createdMilliseconds)
+            guard !replay.isReached, end > known else { return }
+            prepared.shortfall = prepared.shortfall ?? .archiveEnds(milliseconds: known)
             let last =
                 replay.milliseconds == 0
                 ? "the snapshot" : WallTime.text(milliseconds: replay.milliseconds)

@@ -3,6 +3,7 @@ import Basics
 package import EtcdAPI
 import Host
 import Keyspace
+import Store
 
 /// Makes the snapshot that a new cluster begins with, from Martlet's snapshots or one of etcd.
 /// `store import`, `store snapshot restore`, `store recover` and `--restore` all go through it.
@@ -33,7 +34,9 @@ package struct SavedStore {
     /// - Parameter scratch: a folder for what is made on the way, as for `Restore.prepare`.
     package func prepare(scratch: String) throws -> Outcome {
         var restore: Restore = restore
-        restore.outdatedKeys = { try JoinTokens.ranges(in: $0) }
+        restore.revocations = {
+            try JoinTokens.ranges(in: $0).map { .deleteRange(DeleteRangeRequest($0)) }
+        }
         var imported: EtcdDatabase.Imported?
         if isOfEtcd {
             restore.source = scratch + "/imported.snapshot"
