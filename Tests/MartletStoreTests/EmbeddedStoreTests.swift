@@ -65,8 +65,10 @@ import Testing
                 == .failed)
     }
 
-    @Test func aReplicaThatKeptItsDirectoryCannotUndoARestore() async throws {
-        let peers = ["a": "127.0.7.1:23811", "b": "127.0.7.1:23812", "c": "127.0.7.1:23813"]
+    @Test(arguments: [1, 2])
+    func aReplicaThatKeptItsDirectoryCannotUndoARestore(restores: Int) async throws {
+        let host = "127.0.7.\(restores)"
+        let peers = ["a": "\(host):23811", "b": "\(host):23812", "c": "\(host):23813"]
         func replication(_ name: String) -> Replication {
             Replication(name: name, peers: peers, security: .plaintext)
         }
@@ -85,6 +87,11 @@ import Testing
         var stores = ["a", "b", "c"].map(open)
         try await put("saved", in: stores[2].value)
         try await stores[2].value.snapshot(to: root + "/snapshot")
+        if restores == 2 {
+            for store in stores { try await store.value.close() }
+            for name in peers.keys { try await restore(name) }
+            stores = ["a", "b", "c"].map(open)
+        }
         try await put("accident", in: stores[2].value)
         for store in stores[...1] { try await store.value.close() }
         for name in ["a", "b"] { try await restore(name) }

@@ -66,6 +66,7 @@ public final class EmbeddedStore: Sendable {
             }
             configuration.isNewCluster = true
         } else {
+            if configuration.listensForPeers { try await agreeOnIdentity(configuration) }
             let found: (id: UInt64, mayBeNew: Bool) = try await cluster(of: configuration)
             configuration.clusterID = found.id
             configuration.isNewCluster = found.mayBeNew

@@ -1,3 +1,4 @@
+import Basics
 import Host
 package import HostFiles
 package import Logging
@@ -23,7 +24,18 @@ extension EtcdMember {
             if stop.isRaised { return nil }
         }
         var layout = try layout()
-        if try mustAsk(layout) {
+        if try replicaDirectory(layout).awaitsAgreement {
+            var agreed: ClusterLayout?
+            try await server.answeringProbes(
+                during: "waiting for the other restored members", log: log
+            ) { [layout] in
+                agreed = try await onThread {
+                    try agreeOnIdentity(layout, server, log, until: stop)
+                }
+            }
+            guard let agreed else { return nil }
+            layout = agreed
+        } else if try mustAsk(layout) {
             switch try await ask(layout, server, log, until: stop) {
             case .begins: break
             case .belongs(let clusterID):
@@ -38,8 +50,34 @@ extension EtcdMember {
         return layout
     }
 
+    private func replicaDirectory(_ layout: ClusterLayout) throws(CommandError) -> ReplicaDirectory
+    {
+        ReplicaDirectory(directory.replicaPath(try own(in: layout).number))
+    }
+
+    /// Returns the layout with the id of the restored cluster, or nil if `stop` comes first.
+    private func agreeOnIdentity(
+        _ restored: ClusterLayout, _ server: ServerOptions, _ log: Logger, until stop: StopLatch
+    ) throws -> ClusterLayout? {
+        let group = MultiThreadedEventLoopGroup(numberOfThreads: 1)
+        defer { group.shutdownGracefully { _ in } }
+        var layout: ClusterLayout = restored
+        let isReady: Bool = try RestoreMeeting.hold(
+            try peerConfiguration(layout, server, log, group), isStopped: { stop.isRaised },
+            outnumbered: { names in
+                log.warning(
+                    "\(names.joined(separator: ", ")) still run another cluster; stop them,"
+                        + " and restore the same snapshot for them")
+            },
+            agreed: { id in
+                layout.clusterID = id
+                try directory.write(layout)
+            })
+        return isReady ? layout : nil
+    }
+
     private func mustAsk(_ layout: ClusterLayout) throws(CommandError) -> Bool {
-        let replica = ReplicaDirectory(directory.replicaPath(try own(in: layout).number))
+        let replica: ReplicaDirectory = try replicaDirectory(layout)
         guard !layout.isBootstrapped, !Files.exists(replica.identity) else { return false }
         guard layout.replicas.count > 1 || !options.isExisting else {
             throw CommandError(
@@ -56,19 +94,25 @@ extension EtcdMember {
         let group = MultiThreadedEventLoopGroup(numberOfThreads: 1)
         // Nobody waits for connections that the other end is slow to close.
         defer { group.shutdownGracefully { _ in } }
-        let number: Int = try own(in: layout).number
-        var configuration = ReplicaConfiguration(
-            directory: directory.replicaPath(number),
-            clusterID: options.isExisting ? 0 : layout.clusterID,
-            name: options.name,
-            members: layout.members, tls: server.peerTLS, group: group, seed: 0)
-        configuration.peerListeners = server.peerListeners
-        configuration.notice = { log.info("\(options.name): \($0)") }
+        var configuration: ReplicaConfiguration = try peerConfiguration(layout, server, log, group)
+        if options.isExisting { configuration.clusterID = 0 }
         let result = await withCheckedContinuation { continuation in
             BootstrapCall.start(configuration, isStopped: { stop.isRaised }) {
                 continuation.resume(returning: $0)
             }
         }
         return try result.get()
+    }
+
+    private func peerConfiguration(
+        _ layout: ClusterLayout, _ server: ServerOptions, _ log: Logger,
+        _ group: MultiThreadedEventLoopGroup
+    ) throws(CommandError) -> ReplicaConfiguration {
+        var configuration = ReplicaConfiguration(
+            directory: try replicaDirectory(layout).path, clusterID: layout.clusterID,
+            name: options.name, members: layout.members, tls: server.peerTLS, group: group, seed: 0)
+        configuration.peerListeners = server.peerListeners
+        configuration.notice = { log.info("\(options.name): \($0)") }
+        return configuration
     }
 }

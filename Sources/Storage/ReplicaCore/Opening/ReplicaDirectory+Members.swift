@@ -42,7 +42,7 @@ extension ReplicaDirectory {
         }
     }
 
-    private func write(_ blob: Bytes, to file: String) throws(ReplicaFailure) {
+    func write(_ blob: Bytes, to file: String) throws(ReplicaFailure) {
         var writer = ByteWriter(reserving: blob.count + 4)
         writer.writeLittleEndian(CRC32C.checksum(blob))
         writer.write(blob)
@@ -54,7 +54,7 @@ extension ReplicaDirectory {
         try read(file, "members", ClusterMembers.init(decoding:))
     }
 
-    private func read<Value>(
+    func read<Value>(
         _ file: String, _ field: String, _ decode: (Bytes) throws(DecodingFailure) -> Value
     ) throws(ReplicaFailure) -> Value? {
         guard let bytes = try FileSystem.read(file) else { return nil }

@@ -9,6 +9,7 @@ import Host
 import HostFiles
 import Inspection
 import Keyspace
+import ReplicaCore
 import Restoring
 import Supervisor
 
@@ -88,16 +89,20 @@ struct StoreSnapshotRestore: ParsableCommand {
             place.seed = { snapshot, directory in
                 var layout: ClusterLayout = layout
                 if layout.replicas.count > 1 {
-                    // With the id from the flags alone, an old member that still runs would be
-                    // elected for its longer log, and undo the restore.
+                    // By this id the members recognize each other, until they agree on a random one.
                     let revision: Int64 = try SnapshotFile.header(snapshot).revision
                     layout.clusterID = EtcdIdentity.cluster(members: [
                         layout.clusterID, UInt64(truncatingIfNeeded: revision),
                     ])
+                } else {
+                    layout.clusterID = .random(in: 1 ... .max)
                 }
                 let path: String = directory.replicaPath(own.number)
                 try Files.ensureDirectory(directory.path, mode: 0o700)
                 try Files.ensureDirectory(path, mode: 0o700)
+                if layout.replicas.count > 1 {
+                    try ReplicaDirectory(path).store(RestoreAgreement.Record())
+                }
                 try ReplicaSeed.lay(snapshot: snapshot, into: path, layout: layout, replica: own)
                 try directory.write(layout)
             }
