@@ -18,7 +18,7 @@ let cold: [String] = words(
     "CLI HostFiles Joining Restoring ManifestFolder Maintenance Supervisor Dashboard CRIClient "
         + "DriverClient CSI Devices SignIn Inspection EtcdMember ClusterSettings SettingsSync "
         + "Health HostPlan Isolation Kubeconfigs Launcher Configuration VolumeCopies Destinations "
-        + "Credentials BackupFiles ServerOptions")
+        + "Credentials BackupFiles ServerOptions MemberFiles Processes")
 
 /// These generate heavy load. Other tests take longer to optimize than to run.
 let loadTests: [String] = words(
@@ -135,6 +135,8 @@ let modules: [Target] = [
     module("Support/Host", "Basics Subprocess SystemPackage"),
     // Document formats: JSON, YAML, the protobuf wire format.
     module("Support/Documents", "Basics CYAML"),
+    // The log of this process, and the latch that stops it.
+    module("Support/Processes", "Documents Logging"),
     // Tells a stalled part from a slow one, as a pure rule.
     module("Support/Watchdog", ""),
     // Progress counters, and the watchdog of a child process.
@@ -187,6 +189,14 @@ let modules: [Target] = [
     module(
         "Etcd/EtcdAPI",
         "Bolt CCrypt EtcdMessages LocalStore WebTokens Crypto NIOCore NIOPosix SwiftASN1 X509"),
+    // A member's data directory: the cluster's layout, and its certificates.
+    module("Etcd/MemberFiles", "HTTP PKI Processes ReplicaCore Logging NIOCore NIOPosix"),
+    // A server's periodic work on its store.
+    module("Etcd/Housekeeping", "EtcdAPI MemberFiles RemoteStore Logging"),
+    // The options of a server's store, which Martlet's flags or etcd's fill in.
+    module("Etcd/ServerOptions", "Housekeeping Logging NIOCore NIOPosix"),
+    // A store member in the place of one of etcd.
+    module("Etcd/EtcdMember", "KeyspaceInspection ServerOptions Logging NIOCore NIOPosix"),
     // Generated typed access to JSON objects.
     module("Kubernetes/Model/Views", "Documents"),
     // What all kinds share, such as schemas, patches and selectors.
@@ -269,7 +279,7 @@ let modules: [Target] = [
         "CCrashGuard ClusterView CustomResources DynamicAdmission Stalls DequeModule HeapModule "
             + "Logging"),
     // Divides the network process's memory among namespaces.
-    module("Kubernetes/PluginKit/NetworkBudget", "Reconciling"),
+    module("Kubernetes/PluginKit/NetworkBudget", "ClusterView GatewayKinds"),
     // The Kubernetes HTTP API.
     module(
         "Plugins/APIServer",
@@ -284,8 +294,8 @@ let modules: [Target] = [
     // A host's packet rules.
     module(
         "Plugins/Network/ServiceProxy",
-        "AddressRecords KernelRoutes KernelState NetworkBudget NetworkFaults Crypto Logging "
-            + "NIOCore NIOPosix"),
+        "AddressRecords KernelRoutes KernelState NetworkBudget NetworkFaults Reconciling Crypto "
+            + "Logging NIOCore NIOPosix"),
     // Assigns and announces addresses that move between hosts.
     module("Plugins/Network/Addresses", "AddressRecords Reconciling Logging"),
     // The cluster's DNS server.
@@ -295,7 +305,8 @@ let modules: [Target] = [
     // Compiles Ingresses and Gateways into routes and statuses; pure.
     module(
         "Plugins/Network/IngressRoutes",
-        "AddressRecords CCrypt NetworkBudget NetworkFaults PluginParameters Crypto NIOCore NIOSSL"),
+        "AddressRecords CCrypt NetworkBudget NetworkFaults PluginParameters Reconciling Crypto "
+            + "NIOCore NIOSSL"),
     // The HTTP proxy, and the loops that keep its routes current.
     module(
         "Plugins/Network/Ingress",
@@ -349,12 +360,11 @@ let modules: [Target] = [
     // Decides the next work on backups, as a pure function.
     module("Plugins/Backups/BackupPlanner", "Catalogue"),
     // Keeps child processes running.
-    module("Hosts/Supervisor", "Documents Stalls Logging"),
+    module("Hosts/Supervisor", "Processes Stalls Logging"),
     // What flags ask for, as a data directory remembers it; imports no plugin.
     module(
         "Hosts/HostFiles",
-        "Audit ClusterSettings PKI ReplicaCore SignIn Supervisor Tokens Logging NIOCore NIOPosix "
-            + "SwiftASN1 X509"),
+        "Audit ClusterSettings MemberFiles SignIn Supervisor Tokens Logging SwiftASN1 X509"),
     // Declares a host's settings, and resolves them from their sources; pure.
     module("Hosts/Configuration", "HostFiles"),
     // Decides the set-up of a host, and the steps from what runs to what is wanted; pure.
@@ -395,19 +405,12 @@ let modules: [Target] = [
         "Programs/Inspection", "BackupFiles Encryption EtcdAPI Migration Rewinding ArgumentParser"),
     // Applies the folder of `--manifests`.
     module("Hosts/ManifestFolder", "Credentials History"),
-    // A server's periodic work on its store.
-    module("Hosts/Housekeeping", "EtcdAPI HostFiles RemoteStore Logging"),
-    // The options of a server's store, which Martlet's flags or etcd's fill in.
-    module("Programs/ServerOptions", "Housekeeping Logging NIOCore NIOPosix"),
-    // A store member in the place of one of etcd.
-    module("Programs/EtcdMember", "KeyspaceInspection ServerOptions Logging NIOCore NIOPosix"),
     // Measures the health of hosts and members.
     module("Hosts/Health", "Diagnosis EtcdAPI ServiceProxy VolumeCopies Logging NIOCore NIOPosix"),
     // Runs what a host's specification asks for.
     module(
         "Hosts/Launcher",
-        "IngressRoutes Isolation ManifestFolder NodeAgent Restoring SettingsSync "
-            + "NIOCore NIOPosix"),
+        "IngressRoutes Isolation ManifestFolder NodeAgent Restoring SettingsSync NIOCore NIOPosix"),
     // Assembles the modules into processes.
     module(
         "Programs/Server",

@@ -1,9 +1,9 @@
 import Basics
+import ClusterView
 import Documents
 import Kinds
 import NetworkBudget
 import Objects
-import Reconciling
 import Store
 import Testing
 

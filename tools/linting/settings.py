@@ -5,7 +5,7 @@ from collections.abc import Iterator
 from pathlib import Path
 
 # These begin a command or a process, or make a data directory, and so load it where they need to.
-EDGES = ("Sources/Programs/CLI/", "Sources/Programs/EtcdMember/", "Sources/Programs/Inspection/",
+EDGES = ("Sources/Programs/CLI/", "Sources/Programs/Inspection/",
          "Sources/Hosts/HostFiles/", "Sources/Hosts/Launcher/",
          "Sources/Plugins/Backups/Restoring/")
 CHECKED = ("Sources/Plugins/Backups/", "Sources/Hosts/", "Sources/Programs/")

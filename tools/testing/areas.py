@@ -18,12 +18,12 @@ class Area:
 AREAS: dict[str, Area] = {
     "store": Area(
         "test_etcdctl",
-        "Storage/ Libraries/MartletStore/ Programs/Inspection/ Hosts/Housekeeping/ "
+        "Storage/ Libraries/MartletStore/ Programs/Inspection/ Etcd/Housekeeping/ "
         "Programs/CLI/Store/ Support/Basics/ Support/Disks/ Support/CLMDB/ Support/CMartlet/ "
         "Support/CZlib/ Support/CZstd/ Support/CJemalloc/ Support/Watchdog/"),
     "etcd": Area(
         "test_etcd_tls",
-        "Etcd/ Programs/EtcdMember/ Storage/RemoteStore/ Support/HTTP/ Support/CNGHTTP2/ "
+        "Etcd/ Storage/RemoteStore/ Support/HTTP/ Support/CNGHTTP2/ "
         "Support/CCrypt/ Support/CTrust/"),
     "api": Area(
         "test_kubectl",
@@ -67,7 +67,7 @@ AREAS: dict[str, Area] = {
         "test_join",
         "Hosts/Joining/ Programs/Server/ Hosts/Supervisor/ Hosts/SettingsSync/ "
         "Hosts/Credentials/ Hosts/Launcher/ Hosts/HostPlan/ Support/Stalls/ "
-        "Programs/ServerOptions/ "
+        "Support/Processes/ Etcd/MemberFiles/ Etcd/ServerOptions/ "
         "Hosts/Health/ Hosts/Maintenance/ Kubernetes/PluginKit/ClusterSettings/ Support/Host/"),
     "commands": Area(
         "test_named_clusters",

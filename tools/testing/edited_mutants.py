@@ -90,7 +90,7 @@ EDITS: list[Edit] = [
     Edit(300, "storeBecomesKubernetes", "Hosts/HostFiles/Directory/StoredHost.swift",
          "!hasKubeconfig && !hasNetwork", "!ON && ",
          "test_the_store_commands"),
-    Edit(301, "swapKeepsQuota", "Programs/EtcdMember/Swap/QuotaAllowance.swift",
+    Edit(301, "swapKeepsQuota", "Etcd/EtcdMember/Swap/QuotaAllowance.swift",
          "quota > 0, Files", "!ON, ", "test_the_room_that_etcd_had_is_left"),
     Edit(302, "exportHasNoStatus", "Programs/CLI/Store/Snapshot/StoreSnapshot.swift",
          "let etcd = try DatabaseStatus", "!ON, ", "test_the_status_of_an_export"),

@@ -1,13 +1,13 @@
 import Basics
 import Host
-package import HostFiles
 package import Logging
+package import MemberFiles
 import NIOCore
 import NIOPosix
+package import Processes
 import Replica
 import ReplicaCore
 package import ServerOptions
-package import Supervisor
 
 /// What a member without a directory is: one that a new cluster begins with, one that was added to
 /// a cluster, or one that lost its directory. The flags do not tell, and may be those of long ago.

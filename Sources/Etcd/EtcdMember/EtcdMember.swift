@@ -2,7 +2,7 @@ import Basics
 import EtcdAPI
 import HTTP
 package import Host
-package import HostFiles
+package import MemberFiles
 import PKI
 import Replica
 package import ServerOptions
@@ -24,7 +24,7 @@ package struct EtcdMember: Sendable {
         directory = DataDirectory(EtcdOptions.dataDirectory(of: flags))
         // A layout that cannot be read is reported when it is needed.
         let hasRun: Bool =
-            directory.hasLayout && (try? directory.load().layout)?.isBootstrapped != false
+            directory.hasLayout && (try? directory.readLayout())?.isBootstrapped != false
         let hasRunAsEtcd: Bool = (try? EtcdDirectory(directory.path).isPresent()) == true
         options = EtcdOptions(flags, isFirstStart: !hasRun && !hasRunAsEtcd, &problems)
     }
@@ -37,7 +37,7 @@ package struct EtcdMember: Sendable {
         }
         var layout: ClusterLayout
         if directory.hasLayout {
-            layout = try directory.load().layout
+            layout = try directory.readLayout()
             guard layout.replicas.contains(where: { $0.name == options.name }) else {
                 throw HostError(
                     "\(directory.path) holds members"
@@ -172,7 +172,7 @@ package struct EtcdMember: Sendable {
     /// gets one that has signed nothing and whose key is discarded.
     private func peerAuthority() throws -> String {
         guard trustsNoPeer, flags.list("initial-cluster", default: "").count <= 1,
-            try !directory.hasLayout || directory.load().layout.replicas.count == 1
+            try !directory.hasLayout || directory.readLayout().replicas.count == 1
         else { return try Files.loadText(try needed("peer-trusted-ca-file")) }
         return try CertificateAuthority.create(commonName: "no peers", now: .now())
             .pair.certificatePEM

@@ -1,7 +1,7 @@
 import Basics
 import EtcdAPI
-import HostFiles
 public import Housekeeping
+import MemberFiles
 
 /// One member as etcd's flags describe it.
 public struct EtcdOptions: Sendable {

@@ -1,7 +1,7 @@
 import Glibc
 import Host
 import Logging
-import Supervisor
+import Processes
 
 /// systemd's readiness protocol, on which etcd's units rely with `Type=notify`.
 struct ServiceManager: Sendable {

@@ -3,9 +3,9 @@ import Disks
 import EtcdAPI
 import Glibc
 import Host
-import HostFiles
 package import Keyspace
 package import LocalStore
+import MemberFiles
 import Store
 
 /// Snapshot files that `martlet store snapshot save` reads in pieces.

@@ -3,7 +3,7 @@ package import HTTP
 package import Host
 package import Logging
 package import PKI
-import Supervisor
+import Processes
 
 /// Certificates looked at where the names of their files are known: the TLS library knows none.
 package enum CertificateFiles {

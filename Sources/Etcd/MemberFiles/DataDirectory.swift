@@ -4,11 +4,6 @@ package import Host
 
 /// The folder that holds a cluster: names of what is in it, and the layout file.
 package struct DataDirectory: Codable, Sendable, Hashable {
-    /// Names the network process, its folder and its certificate.
-    package static let networkName: String = "network"
-    /// Names the one process that stands for all nodes of the simulated runtime.
-    package static let simulatedNodesName: String = "simulated-nodes"
-
     /// Absolute path without a slash at the end.
     package let path: String
 
@@ -24,8 +19,6 @@ package struct DataDirectory: Codable, Sendable, Hashable {
     package var lockPath: String { path + "/lock" }
 
     package func replicaPath(_ number: Int) -> String { path + "/replica-\(number)" }
-    /// The name of a joined host is the user's choice, and could be that of another folder.
-    package func nodePath(_ name: String) -> String { path + "/" + (isJoinedHost ? "node" : name) }
     package func pidPath(_ name: String) -> String { path + "/\(name).pid" }
 
     package var hasLayout: Bool { Files.isListed(layoutPath) }
@@ -36,18 +29,18 @@ package struct DataDirectory: Codable, Sendable, Hashable {
         return error
     }
 
-    var layoutFile: StateFile<ClusterLayout> {
+    package var layoutFile: StateFile<ClusterLayout> {
         StateFile(layoutPath, formatMax: ClusterLayout.formatVersion) {
             try ClusterLayout(json: $0)
         }
     }
 
-    func layout(in file: StateFile<ClusterLayout>) throws(CommandError) -> ClusterLayout {
+    package func layout(in file: StateFile<ClusterLayout>) throws(CommandError) -> ClusterLayout {
         guard let layout = try file.get() else { throw noCluster }
         return layout
     }
 
-    func readLayout() throws(CommandError) -> ClusterLayout { try layout(in: layoutFile) }
+    package func readLayout() throws(CommandError) -> ClusterLayout { try layout(in: layoutFile) }
 
     package func write(_ layout: ClusterLayout) throws(CommandError) {
         try Files.save(layoutPath, layout.json.bytes() + [0x0a], mode: 0o600)

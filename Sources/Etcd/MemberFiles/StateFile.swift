@@ -68,7 +68,7 @@ package enum StateFile<Value> {
         return try Files.load(path)
     }
 
-    private static func json(_ bytes: Bytes, formatMax: Int64) throws -> JSON {
+    package static func json(_ bytes: Bytes, formatMax: Int64) throws -> JSON {
         guard !bytes.isEmpty else { throw CommandError("the file is empty") }
         let json = try JSON.parse(bytes)
         guard let format = json["format"]?.intValue, format > 0 else {
@@ -84,16 +84,6 @@ package enum StateFile<Value> {
 }
 
 extension StateFile: Sendable where Value: Sendable {}
-
-extension StateFile where Value: Decodable {
-    /// Reads a value's JSON form. With `formatMax`, it must have a `format` of at most that.
-    package init(decoding path: String, formatMax: Int64? = nil) {
-        self.init(path) { bytes in
-            if let formatMax { _ = try Self.json(bytes, formatMax: formatMax) }
-            return try JoinCoding.decode(bytes)
-        }
-    }
-}
 
 extension StateFile where Value == String {
     /// Reads a text file as it is.

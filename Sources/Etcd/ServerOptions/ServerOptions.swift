@@ -1,6 +1,5 @@
 package import EtcdAPI
 package import HTTP
-package import HostFiles
 package import Housekeeping
 package import Replica
 
@@ -48,7 +47,6 @@ package struct ServerOptions: Sendable {
     package var notesBootstrap = false
     /// Called once, when the store first answers.
     package var whenReady: @Sendable () -> Void = {}
-    package var kubernetes: KubernetesOptions = KubernetesOptions()
 
     package init() {}
 }

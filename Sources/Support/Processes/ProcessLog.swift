@@ -22,7 +22,7 @@ package enum ProcessLog {
     }
 
     /// Blocks.
-    static func write(_ level: Logger.Level, _ text: String, to descriptor: Int32) {
+    package static func write(_ level: Logger.Level, _ text: String, to descriptor: Int32) {
         guard let bytes: Bytes = line(level, text) else { return }
         _ = unsafe Glibc.write(descriptor, bytes, bytes.count)
     }

@@ -1,5 +1,4 @@
 import Basics
-import Host
 
 /// Raised once; whoever waits goes on.
 public final class StopLatch: Sendable {
@@ -33,14 +32,6 @@ public final class StopLatch: Sendable {
 }
 
 extension StopLatch {
-    /// One that is raised by a signal to stop, or when the supervisor is gone.
-    package static func atSignal(orEndOf link: SupervisorLink?) -> StopLatch {
-        let stop = StopLatch()
-        StopSignals.whenRaised { stop.raise() }
-        link?.whenSupervisorEnds { stop.raise() }
-        return stop
-    }
-
     /// Runs `work` until the latch is raised, and then cancels it. Work that waits for the store is
     /// left behind: when all of a cluster stops, no majority may be there to answer it.
     ///

@@ -2,15 +2,15 @@ import Basics
 import EtcdAPI
 import Glibc
 import Host
-import HostFiles
 import Keyspace
 import Logging
+import MemberFiles
 import NIOCore
 import NIOPosix
+import Processes
 import Replica
 import ReplicaCore
 import ServerOptions
-import Supervisor
 
 /// Makes a replica beside etcd's files, by taking the steps that `SwapRound` decides. It blocks.
 struct Conversion {

@@ -1,9 +1,9 @@
 import Basics
 import EtcdAPI
 import Host
-import HostFiles
 import Keyspace
 import Logging
+import MemberFiles
 import ReplicaCore
 
 /// Remembers the contents of etcd's files beside a replica, so that a start can tell whether etcd
@@ -30,7 +30,7 @@ struct EtcdFilesNote {
     func mustConvert(scratch: String, _ log: Logger) throws -> Bool {
         guard try etcd.isPresent() else { return false }
         guard directory.hasLayout else { return true }
-        let layout: ClusterLayout = try directory.load().layout
+        let layout: ClusterLayout = try directory.readLayout()
         let replica: ReplicaDirectory? = try layout.replicas
             .map { ReplicaDirectory(directory.replicaPath($0.number)) }
             .first { try Files.isPresent($0.identity) }

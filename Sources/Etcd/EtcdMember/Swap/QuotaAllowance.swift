@@ -1,9 +1,9 @@
 import Basics
 import Bolt
 package import Host
-package import HostFiles
 import KeyspaceInspection
 package import Logging
+package import MemberFiles
 import ReplicaCore
 
 /// How much etcd's data grew when it was converted. `--quota-backend-bytes` grows in proportion, so

@@ -1,7 +1,7 @@
 import Basics
 import Glibc
 import Host
-import HostFiles
+import MemberFiles
 import NIOCore
 import NIOPosix
 import PKI

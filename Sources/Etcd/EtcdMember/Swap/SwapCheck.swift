@@ -3,7 +3,7 @@ import Disks
 import EtcdAPI
 import Glibc
 import Host
-import HostFiles
+import MemberFiles
 import ReplicaCore
 
 /// Tries the steps of a start with etcd's flags, while etcd may still serve, and goes on after each

@@ -1,7 +1,7 @@
 import Basics
 import Host
-import HostFiles
 import Keyspace
+import MemberFiles
 
 /// The folder of an unfinished conversion.
 struct SwapFolder: Sendable {

@@ -1,4 +1,4 @@
-import Reconciling
+import ClusterView
 
 /// Decides which claims fit into a number of bytes. Each namespace gets its fair share, and fills
 /// it from its oldest object on. The result does not depend on the order of the changes. Pure.

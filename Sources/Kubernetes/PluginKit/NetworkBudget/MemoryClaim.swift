@@ -1,7 +1,7 @@
 import Basics
+public import ClusterView
 public import Documents
 public import Objects
-public import Reconciling
 
 /// The memory that compiling one object would take.
 public struct MemoryClaim: Sendable, Equatable {

@@ -1,8 +1,8 @@
 import Basics
+public import ClusterView
 import Kinds
 public import ObjectCache
 import Objects
-public import Reconciling
 
 /// The memory of one network process, for any thread. See docs/reference/network-memory.md.
 public final class SharedBudget: Sendable {

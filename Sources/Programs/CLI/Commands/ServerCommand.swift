@@ -81,7 +81,8 @@ struct ServerCommand: HostCommand {
             options.hashCheckMilliseconds = host.store.hashCheckMilliseconds
             return try await ServerProcess(
                 hostFiles: hostFiles, layout: layout, replica: try layout.replica(number),
-                link: link, snapshots: host.store.schedule(for: host.directory), options: options
+                link: link, snapshots: host.store.schedule(for: host.directory), options: options,
+                kubernetes: host.kubernetes
             ).run(until: stop)
         }
         try await ExternalServerProcess(
@@ -140,7 +141,8 @@ struct ServerCommand: HostCommand {
         options.quotaBytes = try QuotaAllowance(member.directory).added(to: options.quotaBytes, log)
         return ServerProcess(
             hostFiles: member.directory.load(), layout: layout, replica: try member.own(in: layout),
-            link: link, snapshots: host.store.schedule(for: member.directory), options: options)
+            link: link, snapshots: host.store.schedule(for: member.directory), options: options,
+            kubernetes: host.kubernetes)
     }
 
     static func environment() -> [String: String] {
@@ -159,7 +161,6 @@ struct ServerCommand: HostCommand {
 extension ServerOptions {
     /// Takes the settings that hold for a replica and for a member with etcd's flags alike.
     fileprivate mutating func take(_ host: HostSpecification) {
-        kubernetes = host.kubernetes
         hasReadLeases = host.store.hasReadLeases
         isWitness = host.options.isWitness
         leaderPriority = host.store.leaderPriority

@@ -65,6 +65,7 @@ enum StandIn: String, CaseIterable {
         guard let layout = try await member.layOut(options, log, until: stop) else { return nil }
         return ServerProcess(
             hostFiles: member.directory.load(), layout: layout, replica: try member.own(in: layout),
-            link: nil, snapshots: StoreOptions().schedule(for: member.directory), options: options)
+            link: nil, snapshots: StoreOptions().schedule(for: member.directory), options: options,
+            kubernetes: KubernetesOptions())
     }
 }

@@ -33,6 +33,7 @@ package struct ServerProcess {
     package let link: SupervisorLink?
     package let snapshots: SnapshotSchedule.Options
     package let options: ServerOptions
+    let kubernetes: KubernetesOptions
     /// Of all ports together.
     let budget = MemoryBudget(limitBytes: MemoryLimit.budgetBytes)
     let uploads: ClaimPool = ClaimPool(limitBytes: MemoryLimit.uploadBytes)
@@ -50,7 +51,7 @@ package struct ServerProcess {
             layout.isStoreOnly
             ? nil
             : try await ServerSettings(
-                hostFiles, store: store, options.kubernetes, log: log, link: link)
+                hostFiles, store: store, kubernetes, log: log, link: link)
         let backups: BackupService? = try BackupService(
             hostFiles, replicaName: replica.name, snapshots: snapshots,
             replica: running, store: store, log: log, link: link
@@ -67,7 +68,7 @@ package struct ServerProcess {
             if let settings {
                 plane = try await ControlPlane(
                     hostFiles: hostFiles, replica: replica, store: store, log: log,
-                    kubernetes: options.kubernetes, settings: settings, limits: limits,
+                    kubernetes: kubernetes, settings: settings, limits: limits,
                     snapshotFolder: snapshots.folder, admin: admin,
                     isOutOfService: { running.isOutOfService }
                 ).withEncryption()
@@ -333,7 +334,7 @@ package struct ServerProcess {
         snapshots.mayHavePredecessor = layout.isRestored || hasJoined
         let schedule = SnapshotSchedule(
             snapshots, running, logPath: replicaPath + "/log", log: log, link: link)
-        let (settings, flag) = (plane?.settings, options.kubernetes.historyRetentionSeconds)
+        let (settings, flag) = (plane?.settings, kubernetes.historyRetentionSeconds)
         let retention = RetentionService(
             seconds: { settings?.historySeconds ?? flag ?? 0 },
             store: store, directory: replicaPath,
@@ -374,7 +375,8 @@ package struct ServerProcess {
 
     package init(
         hostFiles: StoredHost, layout: ClusterLayout, replica: ClusterLayout.Replica,
-        link: SupervisorLink?, snapshots: SnapshotSchedule.Options, options: ServerOptions
+        link: SupervisorLink?, snapshots: SnapshotSchedule.Options, options: ServerOptions,
+        kubernetes: KubernetesOptions
     ) {
         self.hostFiles = hostFiles
         self.layout = layout
@@ -382,5 +384,6 @@ package struct ServerProcess {
         self.link = link
         self.snapshots = snapshots
         self.options = options
+        self.kubernetes = kubernetes
     }
 }

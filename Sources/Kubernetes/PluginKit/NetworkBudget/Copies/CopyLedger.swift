@@ -1,9 +1,9 @@
 package import Basics
+package import ClusterView
 import Documents
 import Kinds
 import ObjectCache
 package import Objects
-package import Reconciling
 package import Store
 
 /// Decides which objects the network process keeps a copy of, within a number of bytes. Pure.
