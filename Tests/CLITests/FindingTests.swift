@@ -5,29 +5,26 @@ import HostFiles
 import Supervisor
 import Testing
 
-struct ClusterRequestTests {
-    @Test func aFlagComesBeforeTheDefaultAndThatBeforeTheContext() {
-        func chosen(_ flag: String?, hasDefault: Bool, context: String?) -> String {
-            ClusterRequest(name: nil, dataDir: flag, fallback: DataDirectory("/default"))
-                .choose(holdsCluster: { _ in hasDefault }) { context.map { DataDirectory($0) } }
-                .directory.path
+struct FoundClusterTests {
+    @Test func aFlagComesBeforeTheContextAndThatBeforeTheHost() {
+        func found(_ flag: String?, context: String?) -> String {
+            let cluster = FoundCluster(
+                given: flag.map { DataDirectory($0) }, context: context.map { DataDirectory($0) })
+            return "\(cluster.directory.path) by \(cluster.source)"
         }
-        #expect(chosen("/flag", hasDefault: true, context: "/context") == "/flag")
-        #expect(chosen("/flag", hasDefault: false, context: "/context") == "/flag")
-        #expect(chosen(nil, hasDefault: true, context: "/context") == "/default")
-        #expect(chosen(nil, hasDefault: false, context: "/context") == "/context")
-        #expect(chosen(nil, hasDefault: false, context: nil) == "/default")
+        #expect(found("/flag", context: "/context") == "/flag by flag")
+        #expect(found(nil, context: "/context") == "/context by context")
+        #expect(found(nil, context: nil) == "/var/lib/martlet by host")
+        #expect(found(nil, context: "/var/lib/martlet/") == "/var/lib/martlet by host")
     }
-}
 
-struct MissingClusterTests {
     @Test func theErrorHasTheCauseAndTheNextStep() {
-        func text(_ context: MissingCluster.Context, _ names: String...) -> String {
-            MissingCluster.text(context: context, folder: "/f", names: names)
+        func text(_ context: FoundCluster.Context, _ names: String...) -> String {
+            FoundCluster.whyMissing(context: context, names: names)
         }
         #expect(
-            text(.absent)
-                == "there is no current context, and /f holds no cluster; run `martlet start NAME`")
+            text(.absent) == "there is no current context, and /var/lib/martlet holds no cluster;"
+                + " add --data-dir, or run `martlet start NAME`")
         #expect(text(.foreign("prod"), "demo").hasPrefix("the context prod is not a cluster of"))
         #expect(text(.absent, "a", "b").hasSuffix("; add --name a or --name b"))
         #expect(text(.absent, "a", "b", "c", "d").hasSuffix("--name c, or see `martlet list`"))
@@ -35,77 +32,73 @@ struct MissingClusterTests {
     }
 }
 
-struct HintsTests {
-    @Test func eachCommandGetsTheFlagThatItTakes() {
-        var hints = Hints(usesSudo: true)
-        hints.directory = "/a b"
-        #expect(hints.martlet("stop") == "sudo martlet stop --data-dir '/a b'")
-        #expect(hints.martlet("changes") == "sudo martlet changes --kubeconfig '/a b/kubeconfig'")
-        #expect(hints.martlet("list") == "sudo martlet list")
-        hints.isHostDefault = true
-        #expect(hints.martlet("status") == "sudo martlet status")
-        hints.name = "shop"
-        #expect(hints.martlet("store status") == "sudo martlet store status --name shop")
+struct CommandWriterTests {
+    private var writer = CommandWriter()
+
+    @Test mutating func onlyACommandThatTakesAClusterGetsTheFlag() {
+        (writer.usesSudo, writer.directory) = (true, DataDirectory("/a b"))
+        #expect(writer.martlet("stop") == "sudo martlet stop --data-dir '/a b'")
+        #expect(writer.martlet("changes") == "sudo martlet changes --data-dir '/a b'")
+        for plain in ["list", "store snapshot verify FILE"] {
+            #expect(writer.martlet(plain) == "sudo martlet " + plain)
+        }
+        writer.name = "shop"
+        #expect(writer.martlet("store status") == "sudo martlet store status --name shop")
     }
 
-    @Test func onlyAdviceIsCompletedAndOnlyOnce() {
-        var hints = Hints(usesSudo: false)
-        hints.name = "shop"
-        let once = hints.completed(in: "run `martlet start`")
+    @Test mutating func aHostsOwnCommandsNeedNoFlag() {
+        (writer.directory, writer.impliedBy) = (DataDirectory("/var/lib/martlet"), .host)
+        for plain in ["status", "reset", "store recover"] {
+            #expect(writer.martlet(plain) == "martlet " + plain)
+        }
+        #expect(writer.martlet("why") == "martlet why --data-dir /var/lib/martlet")
+    }
+
+    @Test mutating func onlyAdviceIsCompletedAndOnlyOnce() {
+        writer.name = "shop"
+        let once = writer.completed(in: "run `martlet start`")
         #expect(once == "run `martlet start shop`")
         for text in [once, "another `martlet start` runs", "of `martlet up`", "`martlet stop", ""] {
-            #expect(hints.completed(in: text) == text)
+            #expect(writer.completed(in: text) == text)
         }
     }
 
-    @Test func impliedFlagsAreLeftOutUnlessDataIsAtStake() {
-        var hints = Hints(usesSudo: false)
-        (hints.name, hints.directory) = ("shop", "/shop")
-        hints.isImplied = { $0 != .folder }
+    @Test mutating func impliedFlagsAreLeftOutUnlessDataIsAtStake() {
+        (writer.name, writer.impliedBy, writer.isCurrentContext) = ("shop", .context, true)
         for plain in ["why -A", "status", "stop", "store status", "token list", "undo --change 7"] {
-            #expect(hints.martlet(plain) == "martlet " + plain)
+            #expect(writer.martlet(plain) == "martlet " + plain)
         }
-        #expect(hints.kubectl("get pods") == "kubectl get pods")
-        #expect(hints.martlet("start --forget config") == "martlet start shop --forget config")
+        #expect(writer.kubectl("get pods") == "kubectl get pods")
+        #expect(writer.martlet("start --forget config") == "martlet start shop --forget config")
         for deleting in ["store recover", "backup restore -n a", "undo --change 7 --prune"] {
-            #expect(hints.martlet(deleting) == "martlet \(deleting) --name shop")
+            #expect(writer.martlet(deleting) == "martlet \(deleting) --name shop")
         }
-        hints.isDirectoryHidden = true
-        #expect(hints.martlet("status") == "sudo martlet status --name shop")
+        writer.isDirectoryHidden = true
+        #expect(writer.martlet("status") == "sudo martlet status --name shop")
     }
 
-    @Test func aCommandThatChangesSomethingDoesNotRelyOnTheVariable() {
-        var hints = Hints(usesSudo: false)
-        (hints.name, hints.connection) = ("shop", ["--kubeconfig", "/k"])
-        (hints.isImplied, hints.hasKubeconfigVariable) = ({ $0 != .folder }, true)
-        #expect(hints.martlet("undo --change 7") == "martlet undo --change 7 --kubeconfig /k")
-        #expect(hints.martlet("config set a b") == "martlet config set a b --name shop")
-        #expect(hints.martlet("stop") == "martlet stop shop")
-        #expect(hints.kubectl("edit pod/a") == "kubectl --kubeconfig /k edit pod/a")
-        #expect(hints.kubectl("get pods") == "kubectl get pods")
-        for plain in ["why -A", "status", "config get"] {
-            #expect(hints.martlet(plain) == "martlet " + plain)
-        }
+    @Test mutating func aCommandKeepsTheContextThroughWhichTheClusterWasReached() {
+        (writer.name, writer.contextFlags) = ("shop", ["--kubeconfig", "/k"])
+        #expect(writer.martlet("undo --change 7") == "martlet undo --change 7 --kubeconfig /k")
+        #expect(writer.martlet("config set a b") == "martlet config set a b --name shop")
+        #expect(writer.martlet("stop") == "martlet stop shop")
+        #expect(writer.kubectl("edit pod/a") == "kubectl --kubeconfig /k edit pod/a")
     }
 
-    @Test func aSearchThatFindsAnotherClusterGetsTheFlag() {
-        var hints = Hints(usesSudo: false)
-        hints.directory = "/shop"
-        hints.isImplied = { $0 == .context }
-        #expect(hints.martlet("changes") == "martlet changes")
-        #expect(hints.martlet("status") == "martlet status --data-dir /shop")
-        #expect(hints.kubectl("get pods") == "KUBECONFIG=/shop/kubeconfig kubectl get pods")
-        hints.name = "true"
-        #expect(hints.martlet("start") == "martlet start --name true")
-        for complete in ["undo --help", "help start", "start NAME"] {
-            #expect(hints.martlet(complete) == "martlet " + complete)
+    @Test mutating func aCommandThatIsCompleteStaysAsItIs() {
+        writer.directory = DataDirectory("/shop")
+        #expect(writer.kubectl("get pods") == "KUBECONFIG=/shop/kubeconfig kubectl get pods")
+        writer.name = "true"
+        #expect(writer.martlet("start") == "martlet start --name true")
+        for complete in ["undo --help", "help start", "start NAME", "status --name other"] {
+            #expect(writer.martlet(complete) == "martlet " + complete)
         }
     }
 
     @Test func theShellReadsEveryShortWordBack() async throws {
         let letters = ["", "a", " ", "'", "\"", "$", "\\", "*", "~", "#", "é"]
         let words = letters.flatMap { first in letters.map { first + $0 } }
-        let script = "printf '<%s>' " + words.map(Hints.quoted).joined(separator: " ")
+        let script = "printf '<%s>' " + words.map(shellQuoted).joined(separator: " ")
         let result = try await HostProgram.run("sh", ["-c", script])
         #expect(result.outputText == words.map { "<\($0)>" }.joined())
     }

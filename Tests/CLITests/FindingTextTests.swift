@@ -28,7 +28,7 @@ struct FindingTextTests {
             "message": "deployment/web in shop crashes", "object": ["namespace": "shop"],
             "nextStep": "read `kubectl logs pod/web`", "cause": ["note": "nothing is proven"],
         ]
-        return FindingText(MergePatch.apply(parts, to: base), hints: Hints(usesSudo: false))
+        return FindingText(MergePatch.apply(parts, to: base), commands: CommandWriter())
     }
 
     @Test func aCertainCauseHasNoCandidates() {

@@ -123,15 +123,16 @@ struct HelpTests {
         }
     }
 
-    @Test func aHintNamesTheClusterWhereTheCommandRefusesTheContext() throws {
-        var hints = Hints(usesSudo: false)
-        hints.name = "shop"
-        hints.isImplied = { _ in true }
-        for command in commands() where command.type.configuration.subcommands.isEmpty {
-            let words = try #require(examples(of: command).first)
-            let deletes = ClusterUse(try Martlet.parseAsRoot(words)) == .deletesData
-            let hint = hints.martlet(command.path.joined(separator: " "))
-            #expect(hint.hasSuffix(" --name shop") == deletes, "\(hint)")
-        }
+    @Test func aSuggestionNamesTheClusterWhereTheCommandRefusesTheContext() {
+        var writer = CommandWriter()
+        (writer.name, writer.impliedBy, writer.isCurrentContext) = ("shop", .context, true)
+        let named = commands().map { $0.path.joined(separator: " ") }
+            .filter { !$0.isEmpty && writer.martlet($0).contains(" shop") }
+        #expect(
+            named.sorted() == [
+                "backup restore", "delete", "image remove", "node remove", "reset", "start",
+                "store compact", "store del", "store member remove", "store member replace",
+                "store member set", "store recover", "up", "volume purge",
+            ])
     }
 }

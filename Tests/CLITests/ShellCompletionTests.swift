@@ -9,7 +9,7 @@ struct ShellCompletionTests {
         ("why -n", ""), ("why --name shop pod/a -n", "--name=shop"), ("why -n a --name", ""),
         ("why --context = a --namespace", "--context=a"),
         ("diff --kubeconfig=~/k --token=a= -n", "--kubeconfig=/home/ada/k --token=a="),
-        ("backup restore --data-dir ~/d -n", "--kubeconfig=/home/ada/d/kubeconfig"),
+        ("backup restore --data-dir ~/d -n", "--data-dir=/home/ada/d"),
     ])
     func namespacesComeFromTheClusterOfTheLine(line: String, flags: String) {
         let words = ["martlet"] + line.split(separator: " ").map(String.init)

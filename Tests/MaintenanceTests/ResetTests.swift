@@ -6,15 +6,7 @@ import Testing
 
 struct ResetTests {
     private let folder = TemporaryDirectory()
-    private var host: DataDirectory { DataDirectory(folder.path + "/host") }
     private var local: DataDirectory { DataDirectory(folder.path + "/local") }
-
-    @Test func aResetNeverGuessesBetweenTwoClusters() throws {
-        #expect(try HostReset.directory(host: host, local: local) == host)
-        _ = try local.layOutNew(ClusterShape())
-        #expect(throws: CommandError.self) { try HostReset.directory(host: host, local: local) }
-        #expect(try HostReset.directory(host: local, local: local) == local)
-    }
 
     @Test func theLossesAreTheVolumesInsideTheDirectory() throws {
         _ = try local.layOutNew(ClusterShape())

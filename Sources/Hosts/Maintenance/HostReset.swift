@@ -22,23 +22,6 @@ package struct HostReset {
         network = try hostFiles.network
     }
 
-    /// The directory that a `reset` without `--data-dir` means: always the host's. Where other
-    /// commands would mean the cluster in `local`, it is unclear, and this throws.
-    package static func directory(host: DataDirectory, local: DataDirectory) throws(CommandError)
-        -> DataDirectory
-    {
-        func holdsCluster(_ directory: DataDirectory) -> Bool {
-            directory.hasLayout || Files.isHidden(directory.layoutPath)
-        }
-        guard holdsCluster(local), Files.identity(local.path) != Files.identity(host.path) else {
-            return host
-        }
-        let choices: [String] = [local, host].filter(holdsCluster).map {
-            "--data-dir \(Hints.quoted($0.path))"
-        }
-        throw CommandError("say which cluster to reset: \(choices.joined(separator: " or "))")
-    }
-
     /// `confirm` runs when the cluster is known to be stopped, and before anything is changed.
     package func run(deletingData: Bool, confirm: () async throws -> Void) async throws {
         var locks: [DirectoryLock] = []

@@ -27,11 +27,13 @@ func runSupervised(_ body: (SupervisorLink?) async throws -> Void) async throws 
 }
 
 /// A message whose commands between backquotes work for this caller and cluster.
-func hinted(_ message: String) -> String { Hints.current.completed(in: message) }
+func hinted(_ message: String) -> String {
+    message.contains("`") ? CommandWriter.current.completed(in: message) : message
+}
 
 /// Writes `error: …` to standard error.
 func reportError(_ error: CommandError) {
-    say("error: \(hinted(InputPath.named(in: MissingCluster.explained(error))))", to: 2)
+    say("error: \(hinted(InputPath.named(in: error.message)))", to: 2)
 }
 
 /// Writes the error, and returns the exit code to throw in its place.

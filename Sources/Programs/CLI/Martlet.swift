@@ -103,7 +103,7 @@ public struct Martlet: AsyncParsableCommand {
                     return try await host.run(resolved)
                 } catch let error as CommandError { throw reported(error) }
             }
-            try await reportingErrors { try ClusterUse.begin(command) }
+            try await reportingErrors { try command.requireCluster() }
             if var asynchronous = command as? any AsyncParsableCommand {
                 try await asynchronous.run()
             } else {

@@ -47,7 +47,7 @@ public enum ShellCompletion {
             guard ["--name", "--kubeconfig", "--context", "--token", "--data-dir"].contains(flag)
             else { return nil }
             let text: String = value.hasPrefix("~/") ? (home ?? "~") + value.dropFirst() : value
-            return flag == "--data-dir" ? "--kubeconfig=\(text)/kubeconfig" : "\(flag)=\(text)"
+            return "\(flag)=\(text)"
         }
     }
 

@@ -9,11 +9,9 @@ extension HostSetting {
     private static let place: [HostSetting] = [
         HostSetting(
             "name", .text,
-            "Keep the cluster under this name instead of in --data-dir. It gets free ports and a"
-                + " context in your kubeconfig."
-        ).of(.only(.start)).memory(.once),
-        HostSetting("name", .text, "A cluster that `martlet start --name` made.")
-            .of(.only(.up)).memory(.once),
+            "The cluster's name (default: default). It gets free ports and a context in your"
+                + " kubeconfig."
+        ).of(.local).memory(.once),
         HostSetting(
             "kind-config", .text.named("file"),
             "Take the name, nodes, labels and ports from a file of kind; - for standard input."
@@ -22,8 +20,8 @@ extension HostSetting {
             "forget", .texts.named("flag"),
             "Drop a remembered variable, or a flag named without dashes; repeatable."
         ).of(.only(.start)).memory(.once),
-        HostSetting("data-dir", .folder, "Cluster data directory.")
-            .of(.local).byDefault(".martlet").memory(.once),
+        HostSetting("data-dir", .folder, "Keep the cluster in this folder, without a name.")
+            .of(.local).memory(.once),
         HostSetting(
             "nodes", \.localOptions.nodes,
             .integer(0...ClusterShape.simulatedNodesMax) {

@@ -9,7 +9,7 @@ import Restoring
 import Supervisor
 
 extension BackupCommand {
-    struct List: ReportingCommand {
+    struct List: ReportingCommand, ChoosesCluster {
         static let configuration = CommandConfiguration(
             commandName: "list",
             abstract: "List the backups and scheduled snapshots of all servers.")
@@ -18,8 +18,10 @@ extension BackupCommand {
             help: "List this repository instead, which needs no cluster.", completion: .file())
         var repository: String?
         @OptionGroup var password: RepositoryPasswordFlag
-        @OptionGroup var place: AnyDirectoryFlags
+        @OptionGroup var place: ClusterFlags
         @OptionGroup var output: OutputFlag
+
+        var chosenCluster: ClusterFlags? { repository == nil || place.areGiven ? place : nil }
 
         func validate() throws {
             if password.backupPasswordFile != nil, repository == nil {

@@ -80,7 +80,7 @@ extension BackupCommand {
         var includePrograms: Bool = false
         @Flag(help: "Only show what would change.") var dryRun: Bool = false
         @Flag(name: .shortAndLong, help: "Do not ask.") var yes: Bool = false
-        @OptionGroup var place: AnyDirectoryFlags
+        @OptionGroup var place: ClusterFlags
 
         func validate() throws { _ = try names() }
 

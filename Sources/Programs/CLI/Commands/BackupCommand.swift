@@ -35,7 +35,7 @@ struct BackupCommand: ParsableCommand {
                 a claim gets no good copy or damage remains. On a terminal, it shows progress.
                 """)
 
-        @OptionGroup var place: AnyDirectoryFlags
+        @OptionGroup var place: ClusterFlags
 
         func perform() async throws {
             let (written, failures, problems, notes) = try await onThread {
@@ -70,7 +70,7 @@ struct BackupCommand: ParsableCommand {
             inversion: .prefixedNo,
             help: "Whether writers pause for a copy as of one instant, as they do by default.")
         var consistent: Bool?
-        @OptionGroup var place: AnyDirectoryFlags
+        @OptionGroup var place: ClusterFlags
         @OptionGroup var remote: BackupRemoteFlags
 
         private var mode: VolumeMode {
@@ -183,13 +183,13 @@ struct BackupCommand: ParsableCommand {
         }
     }
 
-    struct Verify: ReportingCommand, ClusterFlags {
+    struct Verify: ReportingCommand, ChoosesCluster {
         static let configuration = CommandConfiguration(
             commandName: "verify", abstract: "Check every byte of a backup, and list its claims.",
             discussion: """
                 Exits with 0 if it is valid, and with 1 if not. An encrypted backup is decrypted \
                 into a file without a name in TMPDIR or /var/tmp; without room there, it exits \
-                with 2.
+                with 2. With --name or --data-dir, it also says whether it is that cluster's.
                 """)
 
         @Argument(
@@ -201,21 +201,13 @@ struct BackupCommand: ParsableCommand {
             help: ArgumentHelp("The key that decrypts the backup.", valueName: "file"),
             completion: .file())
         var backupIdentity: String?
-        @Option(
-            help: "Also say whether it is a backup of the cluster in this data directory.",
-            completion: .directory)
-        var dataDir: String?
-        @OptionGroup var cluster: ClusterNameFlag
+        @OptionGroup var place: ClusterFlags
 
-        var clusterRequest: ClusterRequest? {
-            guard cluster.name != nil || dataDir != nil else { return nil }
-            return AnyDirectoryFlags.request(name: cluster.name, dataDir: dataDir)
-        }
+        var chosenCluster: ClusterFlags? { place.areGiven ? place : nil }
 
         func perform() async throws {
-            let dataDir = clusterRequest?.directory.path
-            let places: [String?] = [dataDir, ".martlet", DataDirectory.hostDefault]
-            let host: String? = places.compactMap { $0 }.first { DataDirectory($0).hasLayout }
+            let dataDir: String? = chosenCluster?.directory.path
+            let host: String? = place.directory.hasLayout ? place.directory.path : nil
             let clusterID = dataDir.flatMap { try? DataDirectory($0).load().layout }?.clusterID
             let path: String = try await onThread { try InputPath.readable(file) }
             let request = password.request(
@@ -263,7 +255,7 @@ struct BackupCommand: ParsableCommand {
         }
 
         private func noteOrigin(isOfCluster: Bool) {
-            guard let dataDir = dataDir ?? clusterRequest?.directory.path, !isOfCluster
+            guard let dataDir: String = chosenCluster?.directory.path, !isOfCluster
             else { return }
             print("note: it was not taken of the store that is now in \(dataDir)")
         }

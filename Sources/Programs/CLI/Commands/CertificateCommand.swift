@@ -23,7 +23,7 @@ struct CertificateCommand: ParsableCommand {
                 a backup schedule take a backup at the end.
                 """)
 
-        @OptionGroup var place: AnyDirectoryFlags
+        @OptionGroup var place: ClusterFlags
 
         @Option(help: ArgumentHelp("End after trust, sign or retire.", valueName: "step"))
         var stopAfter: String = "retire"
@@ -87,7 +87,7 @@ struct CertificateCommand: ParsableCommand {
             commandName: "list",
             abstract: "List the certificates in the data directory, and when they expire.")
 
-        @OptionGroup var place: AnyDirectoryFlags
+        @OptionGroup var place: ClusterFlags
 
         func perform() async throws { print(try Self.text(place.directory)) }
 

@@ -15,7 +15,7 @@ extension ConfigCommand {
                 """)
 
         @Argument(help: "A flag without its dashes, such as registry-mirror.") var key: String?
-        @OptionGroup var place: AnyDirectoryFlags
+        @OptionGroup var place: ClusterFlags
 
         func perform() async throws {
             let stored: StoredHost = place.directory.load()

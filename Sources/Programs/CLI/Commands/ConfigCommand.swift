@@ -24,7 +24,7 @@ struct ConfigCommand: ParsableCommand {
             commandName: "get", abstract: "List the settings, or print one value.")
 
         @Argument(help: "A setting, such as backup-every.") var key: String?
-        @OptionGroup var place: AnyDirectoryFlags
+        @OptionGroup var place: ClusterFlags
 
         func perform() async throws {
             let chosen = try key.map { try Setting(key: $0) }
@@ -63,7 +63,7 @@ struct ConfigCommand: ParsableCommand {
         @Argument(help: "A setting, such as backup-every.") var key: String
         @Argument(help: "As for its flag, or true or false. backup-recipient takes several.")
         var value: [String]
-        @OptionGroup var place: AnyDirectoryFlags
+        @OptionGroup var place: ClusterFlags
 
         func perform() async throws {
             try await place.change { stored, author in
@@ -84,7 +84,7 @@ struct ConfigCommand: ParsableCommand {
             commandName: "unset", abstract: "Give a setting its default on all servers.")
 
         @Argument(help: "A setting, such as backup-every.") var key: String
-        @OptionGroup var place: AnyDirectoryFlags
+        @OptionGroup var place: ClusterFlags
 
         func perform() async throws {
             try await place.change { try $0.set([try Setting(key: key): ""], by: $1, at: .now()) }
@@ -96,7 +96,7 @@ struct ConfigCommand: ParsableCommand {
             commandName: "history", abstract: "List the last 100 changes of the settings.")
 
         @Argument(help: "Only those of this setting.") var key: String?
-        @OptionGroup var place: AnyDirectoryFlags
+        @OptionGroup var place: ClusterFlags
 
         func perform() async throws {
             let chosen = try key.map { try Setting(key: $0) }
@@ -122,7 +122,7 @@ struct ConfigCommand: ParsableCommand {
 
         @Argument(help: "A number from `martlet config history`. By default the latest change.")
         var change: Int64?
-        @OptionGroup var place: AnyDirectoryFlags
+        @OptionGroup var place: ClusterFlags
 
         func perform() async throws {
             try await place.change { try $0.undo(change, by: $1, at: .now()) }
@@ -130,7 +130,7 @@ struct ConfigCommand: ParsableCommand {
     }
 }
 
-extension AnyDirectoryFlags {
+extension ClusterFlags {
     /// Commits an edit, which is told its author, and prints what it has changed.
     fileprivate func change(_ edit: (inout StoredSettings, String) throws -> Void) async throws {
         let cluster = try SettingsAdministration(directory.load())

@@ -12,16 +12,7 @@ struct ImageCommand: AsyncParsableCommand {
         commandName: "image", abstract: "Manage the container images of the local nodes.",
         subcommands: [Import.self, List.self, Remove.self])
 
-    struct Location: ParsableArguments, ClusterFlags {
-        @OptionGroup var cluster: ClusterNameFlag
-
-        @OptionGroup var local: LocalDataDirFlag
-
-        var clusterRequest: ClusterRequest? { cluster.request(local.dataDir) }
-        var directory: DataDirectory { cluster.request(local.dataDir).directory }
-    }
-
-    struct Import: ReportingCommand, ClusterFlags {
+    struct Import: ReportingCommand {
         static let configuration = CommandConfiguration(
             commandName: "import",
             abstract: "Load archives, or images of Docker or Podman, into every node.",
@@ -38,28 +29,20 @@ struct ImageCommand: AsyncParsableCommand {
         @Option(help: ArgumentHelp("Take the image from docker or podman.", valueName: "program"))
         var from: String?
 
-        @Option(
-            help: "A cluster that `martlet start --name` made. Any other value means --tag.",
-            completion: ShellCompletion.clusters)
-        var name: String?
-
         @Option(help: ArgumentHelp("A name for the image, if it has none.", valueName: "image"))
         var tag: String?
 
-        @OptionGroup var local: LocalDataDirFlag
+        @OptionGroup var place: ClusterFlags
 
         func validate() throws {
             if let from, !["docker", "podman"].contains(from) {
                 throw ValidationError("--from is docker or podman, not \(from)")
             }
-            if name != nil, tag != nil, local.dataDir.given != nil {
-                throw ValidationError("with --data-dir, give either --name or --tag")
-            }
             if tag != nil, files.count > 1 {
                 throw ValidationError("--tag names one image, so import one at a time")
             }
             let images: [(String, String?)] =
-                [("--name", name), ("--tag", tag)]
+                [("--tag", tag)]
                 + files.map { ("--from", from == nil ? nil : $0) }
             for case (let flag, let image?) in images where ImageReference(image) == nil {
                 throw ValidationError("\(flag): \"\(image)\" is not a valid image name")
@@ -67,16 +50,11 @@ struct ImageCommand: AsyncParsableCommand {
         }
 
         func perform() async throws {
-            let directory = ClusterRequest(name: clusterName, dataDir: local.dataDir).directory
-            let image: String? = clusterName == nil ? tag ?? name : tag
-            if let image, files.count > 1 {
-                throw CommandError(
-                    "there is no cluster named \(image), and several images cannot get one name")
-            }
+            let directory: DataDirectory = place.directory
             // Fails for a cluster without images before gigabytes are copied.
             try await LocalImages.forEachStore(in: directory.load()) { _, _ in }
             try await forEachImage(files, toBe: "imported") { file in
-                try await load(file, as: image ?? nameForPods(file), into: directory)
+                try await load(file, as: tag ?? nameForPods(file), into: directory)
             }
         }
 
@@ -99,28 +77,17 @@ struct ImageCommand: AsyncParsableCommand {
                 file.trimmingPrefix("sha256:").allSatisfy(\.isHexDigit) && file.count > 11
             return (from == "podman" && !isID) || (from != nil && file.contains("@")) ? file : nil
         }
-
-        var clusterRequest: ClusterRequest? {
-            ClusterRequest(name: clusterName, dataDir: local.dataDir)
-        }
-
-        /// Nil where `--name` is absent or names the image.
-        private var clusterName: String? {
-            guard let name, local.dataDir.given == nil else { return nil }
-            let mayNameImage = DataDirectory(local.dataDir.value).hasLayout || name.contains(":")
-            return tag == nil && mayNameImage && !NamedCluster.exists(name) ? nil : name
-        }
     }
 
     struct List: ReportingCommand {
         static let configuration = CommandConfiguration(
             commandName: "list", abstract: "List the nodes' images.")
 
-        @OptionGroup var location: Location
+        @OptionGroup var place: ClusterFlags
 
         func perform() async throws {
             var holders: [[String]: [String]] = [:]
-            try await LocalImages.forEachStore(in: location.directory.load()) {
+            try await LocalImages.forEachStore(in: place.directory.load()) {
                 nodes, store in
                 for image in try await store.list() {
                     let id = String(image.id.trimmingPrefix("sha256:").prefix(12))
@@ -146,10 +113,10 @@ struct ImageCommand: AsyncParsableCommand {
         @Argument(help: ArgumentHelp("The images' names or ids.", valueName: "name"))
         var names: [String]
 
-        @OptionGroup var location: Location
+        @OptionGroup var place: ClusterFlags
 
         func perform() async throws {
-            let host: StoredHost = location.directory.load()
+            let host: StoredHost = place.directory.load()
             // A cluster without images is one error, and not one for each name.
             try await LocalImages.forEachStore(in: host) { _, _ in }
             var gone: Set<String> = []

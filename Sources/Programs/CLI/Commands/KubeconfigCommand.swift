@@ -7,7 +7,7 @@ import Inspection
 import Supervisor
 
 /// `martlet kubeconfig`
-struct KubeconfigCommand: ReportingCommand, ClusterFlags {
+struct KubeconfigCommand: ReportingCommand, ChoosesCluster {
     static let configuration = CommandConfiguration(
         commandName: "kubeconfig", abstract: "Print the administrator's kubeconfig, or merge it.",
         discussion: """
@@ -16,7 +16,9 @@ struct KubeconfigCommand: ReportingCommand, ClusterFlags {
             The certificate in it lasts a year, or until the CAs are rotated.
             """)
 
-    @Option(help: ArgumentHelp(AnyDirectoryFlags.help), completion: .directory)
+    @OptionGroup var operand: ClusterOperand
+
+    @Option(help: "The cluster's data directory, instead of its name.", completion: .directory)
     var dataDir: String?
 
     @Flag(help: "Add a context to your kubeconfig instead of printing.")
@@ -24,27 +26,33 @@ struct KubeconfigCommand: ReportingCommand, ClusterFlags {
 
     @Option(
         help: """
-            A cluster that `martlet start --name` made. With --merge and any other cluster: the \
-            name of the context, which replaces one of that name.
+            The cluster's name. With --merge and a cluster without one: the name of the context \
+            (default: martlet), which replaces one of that name.
             """, completion: ShellCompletion.clusters)
-    var name: Defaulted = Defaulted("martlet")
+    var name: String?
+
+    var chosenCluster: ClusterFlags? { place }
+
+    /// Without a name where `--name` names the context.
+    private var place: ClusterFlags {
+        let namesContext: Bool = merge && (dataDir != nil || name.map(NamedCluster.exists) == false)
+        return operand.or(ClusterFlags(name: namesContext ? nil : name, dataDir: dataDir))
+    }
 
     func validate() throws {
-        if name.value.isEmpty { throw ValidationError("--name needs a value") }
-        if name.value != "martlet", !merge, dataDir != nil {
+        if name == "" { throw ValidationError("--name needs a value") }
+        if name != nil, !merge, dataDir != nil {
             throw ValidationError("--name with --data-dir names a context, and needs --merge")
         }
+        try operand.check(against: ClusterFlags(name: name, dataDir: dataDir))
+        try place.validate()
     }
 
     func perform() async throws {
-        let (directory, origin) = request.choice
-        let keepsName = request.name != nil || origin == .context && name.given == nil
-        let named = keepsName ? NamedCluster(at: directory) : nil
-        let isStoreOnly: Bool = try directory.load().layout.isStoreOnly
-        guard !isStoreOnly, Files.exists(directory.kubeconfigPath) else {
-            throw CommandError("\(directory.path) has no kubeconfig: it runs no API server")
-        }
-        let own: Bytes = try Files.load(directory.kubeconfigPath)
+        let directory: DataDirectory = place.directory
+        let keepsName: Bool = place.name != nil || name == nil && dataDir == nil
+        let named: NamedCluster? = keepsName ? NamedCluster(at: directory) : nil
+        let own: Bytes = try Files.load(try directory.existingKubeconfig())
         guard merge else {
             let text = String(decoding: own, as: UTF8.self)
             let outside: String? = try PublishedAPI.fromEnvironment()?.kubeconfig(from: text)
@@ -54,18 +62,9 @@ struct KubeconfigCommand: ReportingCommand, ClusterFlags {
         if let named { return say(try named.addContext()) }
         let source: JSON = try ConfigDocument.parse(own)
         let path: String = try UserKubeconfig.paths()[0]
-        let context: String = name.value
+        let context: String = name ?? "martlet"
         try CallingUser.become()
         try UserKubeconfig.edit(path) { $0.setContext(context, from: source, owner: nil) }
         say("\(path) has the context \(context), and it is the current one")
-    }
-
-    var clusterRequest: ClusterRequest? { request }
-
-    /// Without a name where `--name` is absent or names a context.
-    private var request: ClusterRequest {
-        let mayNameContext = merge || name.value == "martlet"
-        let namesCluster = dataDir == nil && (!mayNameContext || NamedCluster.exists(name.value))
-        return AnyDirectoryFlags.request(name: namesCluster ? name.given : nil, dataDir: dataDir)
     }
 }

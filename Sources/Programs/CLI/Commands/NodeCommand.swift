@@ -19,13 +19,13 @@ struct NodeCommand: ParsableCommand {
                 stays on it; `martlet volume move` takes them to another node beforehand.
                 """)
 
-        @OptionGroup var directory: ServerDirectoryFlags
+        @OptionGroup var place: ClusterFlags
 
         @Argument(help: "Name of the node.")
         var name: String
 
         func perform() async throws {
-            let administration: HostAdministration = try directory.open()
+            let administration: HostAdministration = try place.administration()
             // A server that removes itself cannot ask afterwards.
             let warnings: [String] = await strandedClaims()
             try await administration.removeHost(name)
@@ -35,7 +35,7 @@ struct NodeCommand: ParsableCommand {
 
         private func strandedClaims() async -> [String] {
             do {
-                let listing = try await VolumeListing(directory.directory.load())
+                let listing = try await VolumeListing(place.directory.load())
                 return listing.stranded(byRemoving: name)
             } catch {
                 return ["cannot tell which claims it strands (\(error)); see `martlet volume list`"]

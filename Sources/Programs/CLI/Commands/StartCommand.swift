@@ -35,8 +35,12 @@ struct StartCommand: HostCommand {
         let directory: DataDirectory = host.specification.directory
         guard let cluster = try host.flags.value(of: "name").map(NamedCluster.init(_:)) else {
             try launch(host, named: nil) { say($0) }
-            ContextNote.afterStart(of: directory)
-            return Self.fitIntoProject(directory)
+            if CallingUser.isBehindSudo, Files.exists(directory.kubeconfigPath) {
+                say(
+                    hinted("note: to use kubectl without sudo, run `martlet kubeconfig --merge`"),
+                    to: 2)
+            }
+            return
         }
         // Held until the cluster listens, so that no other one chooses the same ports.
         let lock: DirectoryLock = try NamedCluster.lock()
@@ -69,16 +73,14 @@ struct StartCommand: HostCommand {
             // KUBECONFIG may name another cluster's own file, which gets no context.
             let isReached: Bool =
                 Kubeconfig.variable("KUBECONFIG") == nil
-                || Kubeconfig.current?.leads(to: directory) == true
+                || Kubeconfig.current?.dataDirectory?.isSame(as: directory) == true
             for line in held { say(isReached ? Launcher.withPlainKubectl(line) : line) }
             say(report)
-            ContextNote.afterStart(of: directory)
         } catch {
             for line in held { say(line) }
-            let file: String = Hints.quoted(directory.kubeconfigPath)
+            let file: String = shellQuoted(directory.kubeconfigPath)
             say("warning: the cluster runs, but got no context: \(error)", to: 2)
             say("note: kubectl reaches it with --kubeconfig \(file)", to: 2)
-            ContextNote.afterStart(of: directory, canMerge: false)
         }
     }
 
@@ -98,17 +100,6 @@ struct StartCommand: HostCommand {
         case .started where !ports.isEmpty:
             show("ports: " + ports.map(\.description).joined(separator: " "))
         case .started, .converged: break
-        }
-    }
-
-    /// Afterwards the process may run as the user who called sudo.
-    private static func fitIntoProject(_ directory: DataDirectory) {
-        if CallingUser.isBehindSudo, Files.exists(directory.kubeconfigPath) {
-            let command = Hints.current.martlet("kubeconfig --merge")
-            say("note: to use kubectl without sudo, run `\(command)`", to: 2)
-        }
-        do { try BuildContext.exclude(directory) } catch {
-            say("warning: image builds in this folder may fail at the cluster's: \(error)", to: 2)
         }
     }
 }

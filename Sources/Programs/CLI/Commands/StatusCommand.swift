@@ -7,7 +7,7 @@ import Maintenance
 import Supervisor
 
 /// `martlet status`
-struct StatusCommand: ReportingCommand {
+struct StatusCommand: ReportingCommand, ChoosesCluster {
     static let configuration = CommandConfiguration(
         commandName: "status", abstract: "Say whether the cluster is healthy, and what is not.",
         discussion: """
@@ -18,12 +18,17 @@ struct StatusCommand: ReportingCommand {
             Exits with 0 only if all checks pass.
             """)
 
-    @OptionGroup var place: AnyDirectoryFlags
+    @OptionGroup var operand: ClusterOperand
+    @OptionGroup var flags: ClusterFlags
 
     @Option(name: .shortAndLong, help: "text or json.")
     var output: String = "text"
 
+    var chosenCluster: ClusterFlags? { place }
+    private var place: ClusterFlags { operand.or(flags) }
+
     func validate() throws {
+        try operand.check(against: flags)
         guard ["text", "json"].contains(output) else {
             throw ValidationError("--output is text or json, not \(output)")
         }

@@ -8,7 +8,7 @@ import Server
 import Supervisor
 
 /// `martlet stop`
-struct StopCommand: ReportingCommand, ClusterFlags {
+struct StopCommand: ReportingCommand, ChoosesCluster {
     static let configuration = CommandConfiguration(
         commandName: "stop", abstract: "Stop the cluster, and wait for that.",
         discussion: """
@@ -18,28 +18,18 @@ struct StopCommand: ReportingCommand, ClusterFlags {
 
     private static let patienceMilliseconds: UInt64 = 120_000
 
-    @Argument(help: "The cluster's name, as with --name.", completion: ShellCompletion.clusters)
-    var cluster: String?
-
-    @OptionGroup var place: AnyDirectoryFlags
+    @OptionGroup var operand: ClusterOperand
+    @OptionGroup var flags: ClusterFlags
 
     @Flag(help: "Give pods at most two seconds, as Ctrl-C does. Also hurries a stop under way.")
     var now: Bool = false
 
-    var clusterRequest: ClusterRequest? { request }
+    var chosenCluster: ClusterFlags? { operand.or(flags) }
 
-    private var request: ClusterRequest {
-        AnyDirectoryFlags.request(name: cluster ?? place.cluster.name, dataDir: place.dataDir)
-    }
-
-    func validate() throws {
-        if cluster != nil, place.cluster.name != nil || place.dataDir != nil {
-            throw ValidationError("a cluster's name does not go with --name or --data-dir")
-        }
-    }
+    func validate() throws { try operand.check(against: flags) }
 
     func perform() async throws {
-        let directory = request.directory
+        let directory: DataDirectory = operand.or(flags).directory
         guard let running = RunningSupervisor(lockPath: directory.lockPath) else {
             if !directory.hasOnlyFailedToStart { _ = try directory.load().layout }
             await ServiceRestart(directory).endAbandoned()
@@ -72,7 +62,7 @@ struct StopCommand: ReportingCommand, ClusterFlags {
                     "process \(running.pid) has not ended after \(patience / 60_000) minutes")
             }
             if waited > 3_000, exchange(&explainsWait, with: false) {
-                let command = Hints.current.martlet("stop --now")
+                let command = CommandWriter.current.martlet("stop --now")
                 say("waiting for the pods to end; to hurry, run `\(command)`", to: STDERR_FILENO)
             }
             try await Task.sleep(for: .milliseconds(100))

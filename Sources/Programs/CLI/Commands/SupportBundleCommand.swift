@@ -14,7 +14,7 @@ struct SupportBundleCommand: ReportingCommand {
             """)
 
     @Argument(help: "Output file; - for standard output.", completion: .file()) var file: String
-    @OptionGroup var place: AnyDirectoryFlags
+    @OptionGroup var place: ClusterFlags
 
     func perform() async throws {
         let output = try OutputPath(file)

@@ -5,21 +5,9 @@ import Credentials
 import Glibc
 import HostFiles
 import Inspection
-import Supervisor
 
-/// How the commands that manage hosts find their server.
-struct ServerDirectoryFlags: ParsableArguments, ClusterFlags {
-    @OptionGroup var cluster: ClusterNameFlag
-
-    @Option(
-        help: "A server's data directory. If the default has none, the current context's.",
-        completion: .directory)
-    var dataDir: Defaulted = Defaulted(DataDirectory.hostDefault)
-
-    var clusterRequest: ClusterRequest? { cluster.request(dataDir) }
-    var directory: DataDirectory { cluster.request(dataDir).directory }
-
-    func open() throws -> HostAdministration { try HostAdministration(directory.load()) }
+extension ClusterFlags {
+    func administration() throws -> HostAdministration { try HostAdministration(directory.load()) }
 }
 
 /// `martlet token`
@@ -32,7 +20,7 @@ struct TokenCommand: ParsableCommand {
         static let configuration: CommandConfiguration = CommandConfiguration(
             commandName: "create", abstract: "Print a new token. It cannot be shown again.")
 
-        @OptionGroup var directory: ServerDirectoryFlags
+        @OptionGroup var place: ClusterFlags
 
         @Option(help: "What may join. A server token gives full control of the cluster.")
         var role: HostRole = .agent
@@ -52,14 +40,14 @@ struct TokenCommand: ParsableCommand {
         }
 
         func perform() async throws {
-            let cluster: HostAdministration = try directory.open()
+            let cluster: HostAdministration = try place.administration()
             try OutputPath.makePrivate()
             let token: JoinToken = try await cluster.createToken(
                 role: role, seconds: seconds, description: description)
             print(token)
             guard isatty(STDOUT_FILENO) == 1 else { return }
             print("\nOn the new host:")
-            let sudo = Hints.sudoCaller == nil ? "" : "sudo "
+            let sudo = CallingUser.isBehindSudo ? "sudo " : ""
             print("  \(sudo)martlet \(role) --server \(cluster.entrance) --token \(token)")
         }
     }
@@ -68,11 +56,11 @@ struct TokenCommand: ParsableCommand {
         static let configuration: CommandConfiguration = CommandConfiguration(
             commandName: "list", abstract: "List the tokens, without their secrets.")
 
-        @OptionGroup var directory: ServerDirectoryFlags
+        @OptionGroup var place: ClusterFlags
 
         func perform() async throws {
             var rows: [[String]] = [["ID", "ROLE", "EXPIRES", "DESCRIPTION"]]
-            for token in try await directory.open().tokens() {
+            for token in try await place.administration().tokens() {
                 let end = WallTime(seconds: token.expires)
                 let expiry: String = end <= .now() ? "expired" : end.rfc3339
                 let note: String = token.description.filter { !$0.isNewline }
@@ -86,14 +74,14 @@ struct TokenCommand: ParsableCommand {
         static let configuration: CommandConfiguration = CommandConfiguration(
             commandName: "delete", abstract: "Delete a token. Hosts that joined with it stay.")
 
-        @OptionGroup var directory: ServerDirectoryFlags
+        @OptionGroup var place: ClusterFlags
 
         @Argument(help: "The token or its id.")
         var token: String
 
         func perform() async throws {
             let id: String = JoinToken(token)?.id ?? token
-            try await directory.open().deleteToken(id)
+            try await place.administration().deleteToken(id)
             print("token \(id) deleted")
         }
     }

@@ -20,25 +20,18 @@ struct UpCommand: HostCommand {
         if let name = host.flags.value(of: "name") {
             try runAgain(host, as: NamedCluster(name))
         }
-        Hints.point(at: host.specification.directory)
         let code = try Launcher(host.specification).run()
         if code != 0 { throw ExitCode(code) }
     }
 
     /// Puts the folder on the command line, where other processes look for it.
     private func runAgain(_ host: HostConfiguration, as cluster: NamedCluster) throws -> Never {
-        guard !host.flags.names.contains("data-dir") else {
-            throw CommandError("--name does not go with --data-dir")
-        }
         let directory = cluster.directory
-        Hints.point(at: directory)
         guard RunningSupervisor(lockPath: directory.lockPath) == nil else {
             throw CommandError("\(cluster.name) is already running; run `martlet stop` first")
         }
-        guard directory.hasLayout else {
-            throw CommandError(
-                "there is no cluster named \(cluster.name); `martlet start` makes it")
-        }
+        try Files.makeDirectories(try NamedCluster.folder())
+        try Files.ensureDirectory(directory.path, mode: 0o700)
         var specification: HostSpecification = host.specification
         try cluster.choosePorts(for: &specification, besides: host.flags, isRunning: false)
         unsafe putenv(strdup(try specification.handOver()))

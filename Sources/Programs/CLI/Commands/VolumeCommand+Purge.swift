@@ -28,7 +28,7 @@ extension VolumeCommand {
                 valueName: "volume"))
         var volumes: [String] = []
         @Flag(name: .shortAndLong, help: "Do not ask.") var yes: Bool = false
-        @OptionGroup var place: AnyDirectoryFlags
+        @OptionGroup var place: ClusterFlags
 
         func perform() async throws {
             let directory: DataDirectory = place.directory

@@ -27,7 +27,7 @@ struct VolumeCommand: ParsableCommand {
         var claim: String
         @Option(help: ArgumentHelp("The node to move it to.", valueName: "node")) var to: String
         @Flag(name: .shortAndLong, help: "Do not ask.") var yes: Bool = false
-        @OptionGroup var place: AnyDirectoryFlags
+        @OptionGroup var place: ClusterFlags
 
         func run() async throws {
             guard let part = PartName(claim), let name = part.claim else {
@@ -62,7 +62,7 @@ struct VolumeCommand: ParsableCommand {
                 Unclaimed. Notes on standard error say why a claim is not backed up.
                 """)
 
-        @OptionGroup var place: AnyDirectoryFlags
+        @OptionGroup var place: ClusterFlags
         @OptionGroup var output: OutputFlag
 
         func perform() async throws {

@@ -89,7 +89,7 @@ extension Invocation {
     /// Has the form of every other error, and leads to the command's help unless it has a guess.
     func line(forMistake message: String) -> String {
         guard !message.hasSuffix("?") else { return "error: \(message)" }
-        let help: String = Hints.current.martlet((path + ["--help"]).joined(separator: " "))
+        let help: String = CommandWriter.current.martlet((path + ["--help"]).joined(separator: " "))
         return "error: \(message); see `\(help)`"
     }
 }

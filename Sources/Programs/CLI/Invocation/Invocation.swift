@@ -61,9 +61,18 @@ package struct Invocation {
                 asked.config = try ConfigFile.read(path, among: asked)
             }
             let place = bare.place(of: asked, others: parsed.otherWords)
-            let named: NamedCluster? = try asked.commandLine.value(of: "name").map(
-                NamedCluster.init(_:))
-            stored = (named?.directory ?? place.directory).load()
+            if name == .up {
+                let given: String? = asked.commandLine.value(of: "name")
+                let (directory, named) = try FoundCluster.toStart(
+                    name: given, dataDir: asked.merged().flags.value(of: "data-dir"))
+                if given == nil, let named {
+                    asked.commandLine.append(GivenFlag(name: "name", value: named.name))
+                }
+                stored = directory.load()
+            } else {
+                if place.isWholeHost { CommandWriter.point(at: place.directory) }
+                stored = place.directory.load()
+            }
             facts.runsJoinedHost = place.isWholeHost
         }
         let flags: [GivenFlag] = asked.merged().flags

@@ -33,15 +33,10 @@ struct StartSources {
                 kind.flags.map(GivenFlag.init(written:)), alsoStating: KindConfig.listFlags)
             if dataDir == nil { name = name ?? kind.name }
         }
-        guard name == nil || dataDir == nil else {
-            throw CommandError("--name does not go with --data-dir")
-        }
-        let named: NamedCluster? = try name.map { try NamedCluster($0) }
-        let directory: DataDirectory = named?.directory ?? DataDirectory(dataDir ?? ".martlet")
+        let (directory, named) = try FoundCluster.toStart(name: name, dataDir: dataDir)
         try kindFile?.checkMounts(outside: directory.path) { try Files.resolvedIfPresent($0) }
         sources.commandLine.append(GivenFlag(name: "data-dir", value: directory.path))
-        if let name { sources.commandLine.append(GivenFlag(name: "name", value: name)) }
-        Hints.point(at: directory)
+        if let named { sources.commandLine.append(GivenFlag(name: "name", value: named.name)) }
         stored = directory.load()
         if stored.isIsolated { try directory.requireOwnIsolation() }
         try stored.requireNoJoinedHost()

@@ -61,7 +61,7 @@ enum KindHints {
                 ? arguments.dropFirst(index + 1).first : String(word.dropFirst(flag.count + 1))
             if let path, isKindFile(path) {
                 return "--config takes a file of Martlet's flags; for one of kind, use"
-                    + " `martlet start --kind-config \(Hints.quoted(path))`"
+                    + " `martlet start --kind-config \(shellQuoted(path))`"
             }
         }
         return nil

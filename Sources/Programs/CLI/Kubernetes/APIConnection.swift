@@ -9,15 +9,55 @@ import KubernetesClient
 import NIOCore
 import NIOPosix
 import Streams
-import Supervisor
 
-/// The flags with which kubectl finds a cluster.
-struct APIConnectionOptions: ParsableArguments {
-    static var kubeconfigHelp: ArgumentHelp {
-        "Kubeconfig file (default: $KUBECONFIG, ~/.kube/config or .martlet/kubeconfig)."
+/// The flags with which a command finds its cluster's API server.
+struct APIConnectionOptions: ParsableArguments, ChoosesCluster {
+    @OptionGroup var place: ClusterFlags
+    @OptionGroup var client: KubectlFlags
+
+    init() {}
+
+    init(place: ClusterFlags, client: KubectlFlags) { (self.place, self.client) = (place, client) }
+
+    /// A context may lead to another machine.
+    var chosenCluster: ClusterFlags? { nil }
+    var namespace: String? { client.namespace }
+
+    func validate() throws {
+        if place.areGiven, client.kubeconfig != nil || client.context != nil {
+            let flag: String = place.name == nil ? "--data-dir" : "--name"
+            throw ValidationError("\(flag) does not go with --kubeconfig or --context")
+        }
     }
 
-    @OptionGroup var cluster: ClusterNameFlag
+    /// Reads the chosen context, and points the suggested commands at its cluster.
+    fileprivate func open() throws -> Kubeconfig {
+        if let directory: DataDirectory = try ownDirectory() {
+            CommandWriter.point(at: directory)
+            return try Kubeconfig(path: directory.existingKubeconfig(), context: nil)
+        }
+        let config = try Kubeconfig(path: client.kubeconfig, context: client.context)
+        CommandWriter.point(at: config.dataDirectory, through: config)
+        return config
+    }
+
+    /// The data directory whose own kubeconfig to use: the one that a flag names, or the implied
+    /// one if this process has no current context. Under sudo, root seldom has one.
+    private func ownDirectory() throws -> DataDirectory? {
+        if place.areGiven { return try place.find().directory }
+        guard client.kubeconfig == nil, client.context == nil,
+            Kubeconfig.variable("KUBECONFIG") == nil, !Kubeconfig.mayHaveHomeContext,
+            place.directory.holdsCluster
+        else { return nil }
+        return place.directory
+    }
+}
+
+/// The flags that Martlet's commands share with kubectl.
+struct KubectlFlags: ParsableArguments {
+    static var kubeconfigHelp: ArgumentHelp {
+        "Kubeconfig file (default: $KUBECONFIG, ~/.kube/config or this host's)."
+    }
 
     @Option(help: Self.kubeconfigHelp, completion: .file())
     var kubeconfig: String?
@@ -38,23 +78,6 @@ struct APIConnectionOptions: ParsableArguments {
 
     @Option(help: "Group to impersonate; repeatable.")
     var asGroup: [String] = []
-
-    func validate() throws {
-        if cluster.name != nil, kubeconfig != nil || context != nil {
-            throw ValidationError("--name does not go with --kubeconfig or --context")
-        }
-    }
-
-    /// Reads the chosen context, and points the hints at its cluster.
-    fileprivate func open() throws -> Kubeconfig {
-        let named = try cluster.name.map { try NamedCluster(existing: $0).directory }
-        let config = try Kubeconfig(path: named?.kubeconfigPath ?? kubeconfig, context: context)
-        let directory: DataDirectory? = named ?? config.dataDirectory
-        if let directory { Hints.point(at: directory) }
-        if named == nil { Hints.current.connection = config.flags }
-        Hints.omitImpliedFlags(directory: directory, context: named == nil ? config : nil)
-        return config
-    }
 }
 
 /// The cluster that a kubeconfig names, with errors worded for the person at the terminal.
@@ -96,13 +119,13 @@ struct APIConnection: Sendable {
             client = BackendClient(group: group)
             backend = .address(host: url.host, port: url.port)
         }
-        let credentials = try await config.credentials(token: options.token)
-        var headers: HTTPHeaders = options.token == nil ? config.impersonation : [:]
+        let credentials = try await config.credentials(token: options.client.token)
+        var headers: HTTPHeaders = options.client.token == nil ? config.impersonation : [:]
         if let value: String = credentials.authorization { headers.set("authorization", value) }
         headers.set("user-agent", "martlet/" + MartletVersion.text)
-        if let user: String = options.asUser { headers.set("impersonate-user", user) }
-        if !options.asGroup.isEmpty { headers.remove("impersonate-group") }
-        for group in options.asGroup { headers.add("impersonate-group", group) }
+        if let user: String = options.client.asUser { headers.set("impersonate-user", user) }
+        if !options.client.asGroup.isEmpty { headers.remove("impersonate-group") }
+        for group in options.client.asGroup { headers.add("impersonate-group", group) }
         api = KubernetesClient(client, to: backend, tls: credentials.tls, within: .seconds(120)) {
             [headers] request in
             var all: HTTPHeaders = headers
@@ -130,7 +153,7 @@ struct APIConnection: Sendable {
         } catch {
             if !hasProxy, (error as? HTTPError)?.isConnectionRefused == true {
                 // Without its directory, `start` would make another cluster.
-                guard let path = Hints.current.directory, !DataDirectory(path).isJoinedHost else {
+                guard CommandWriter.current.directory?.isJoinedHost == false else {
                     throw CommandError("no cluster is running at \(server)")
                 }
                 throw CommandError(

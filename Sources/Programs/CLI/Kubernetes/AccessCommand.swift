@@ -15,23 +15,23 @@ struct AccessCommand: ParsableCommand {
         subcommands: [Grant.self, List.self, Revoke.self])
 
     /// The flags that choose a cluster. `-n` is not among them, because a grant repeats it.
-    struct ContextFlags: ParsableArguments {
-        @OptionGroup var cluster: ClusterNameFlag
+    struct ContextFlags: ParsableArguments, ChoosesCluster {
+        @OptionGroup var place: ClusterFlags
 
-        @Option(help: APIConnectionOptions.kubeconfigHelp, completion: .file())
+        @Option(help: KubectlFlags.kubeconfigHelp, completion: .file())
         var kubeconfig: String?
 
         @Option(help: "Context of the kubeconfig.")
         var context: String?
 
+        var chosenCluster: ClusterFlags? { nil }
+
         func validate() throws { try options().validate() }
 
         func options() throws -> APIConnectionOptions {
-            var options: APIConnectionOptions = try .parse([])
-            options.cluster = cluster
-            options.kubeconfig = kubeconfig
-            options.context = context
-            return options
+            var client: KubectlFlags = try .parse([])
+            (client.kubeconfig, client.context) = (kubeconfig, context)
+            return APIConnectionOptions(place: place, client: client)
         }
     }
 

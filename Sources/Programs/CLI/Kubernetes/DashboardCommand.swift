@@ -10,10 +10,21 @@ struct DashboardCommand: ReportingCommand {
         commandName: "dashboard", abstract: "Print a sign-in link for the dashboard, and open it.",
         discussion: "The link works once, within five minutes, and carries your own permissions.")
 
+    @OptionGroup var operand: ClusterOperand
+
     @Flag(help: "Only print the link.")
     var noBrowser: Bool = false
 
-    @OptionGroup var connection: APIConnectionOptions
+    @OptionGroup var flags: APIConnectionOptions
+
+    private var connection: APIConnectionOptions {
+        APIConnectionOptions(place: operand.or(flags.place), client: flags.client)
+    }
+
+    func validate() throws {
+        try operand.check(against: flags.place)
+        try connection.validate()
+    }
 
     func perform() async throws {
         let api = try await APIConnection(connection)

@@ -1,5 +1,4 @@
 package import Documents
-package import Supervisor
 
 /// One item of the answer of `martlet why`, as lines for a terminal.
 package struct FindingText {
@@ -21,9 +20,11 @@ package struct FindingText {
     ]
 
     private let finding: JSON
-    private let hints: Hints
+    private let commands: CommandWriter
 
-    package init(_ finding: JSON, hints: Hints) { (self.finding, self.hints) = (finding, hints) }
+    package init(_ finding: JSON, commands: CommandWriter) {
+        (self.finding, self.commands) = (finding, commands)
+    }
 
     private var cause: JSON { finding["cause"] ?? [:] }
     private var isCauseNamed: Bool { cause["revision"] != nil }
@@ -40,7 +41,7 @@ package struct FindingText {
     package var verbose: [String] {
         var changes = candidates.flatMap(lines(ofCandidate:))
         if let count = cause["candidateCount"]?.intValue, count > candidates.count {
-            let advice = hints.completed(in: "see `martlet changes`")
+            let advice = commands.completed(in: "see `martlet changes`")
             changes.append("and \(count - Int64(candidates.count)) more; \(advice)")
         }
         let explained: [String] = (finding["symptoms"]?.elements ?? []).flatMap { one in
@@ -156,7 +157,9 @@ package struct FindingText {
         }
         add("next", nextStep)
         if let undo = cause["undo"] {
-            add("undo", [hints.martlet(String(ChangeText.text(undo).dropFirst("martlet ".count)))])
+            add(
+                "undo",
+                [commands.martlet(String(ChangeText.text(undo).dropFirst("martlet ".count)))])
         }
         return out
     }
@@ -178,7 +181,7 @@ package struct FindingText {
 
     /// A long one is broken before its last command, so that each can be copied from one line.
     private var nextStep: [String] {
-        let text = hints.completed(in: ChangeText.text(finding["nextStep"]))
+        let text = commands.completed(in: ChangeText.text(finding["nextStep"]))
         let pieces = text.split(separator: "`", omittingEmptySubsequences: false)
         guard text.count > Self.hintLengthMax, pieces.count >= 3, !pieces.count.isMultiple(of: 2)
         else { return [text] }

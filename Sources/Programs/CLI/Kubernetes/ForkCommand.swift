@@ -34,9 +34,19 @@ struct ForkCommand: ReportingCommand {
     var backupIdentity: String?
 
     @OptionGroup var password: RepositoryPasswordFlag
-    @OptionGroup var connection: APIConnectionOptions
+
+    @Option(help: "The name of the cluster to copy.", completion: ShellCompletion.clusters)
+    var name: String?
+
+    @OptionGroup var client: KubectlFlags
+
+    /// `--data-dir` is the copy's, so it does not choose the source.
+    private var connection: APIConnectionOptions {
+        APIConnectionOptions(place: ClusterFlags(name: name, dataDir: nil), client: client)
+    }
 
     func validate() throws {
+        try connection.validate()
         if at != nil, from != nil { throw ValidationError("--at does not go with --from") }
         if backupIdentity != nil, from == nil {
             throw ValidationError("--backup-identity needs --from")
@@ -45,9 +55,9 @@ struct ForkCommand: ReportingCommand {
             throw ValidationError("--backup-password-file needs --from")
         }
         let live: KeyValuePairs<String, String?> = [
-            "name": connection.cluster.name, "kubeconfig": connection.kubeconfig,
-            "context": connection.context, "token": connection.token, "as": connection.asUser,
-            "as-group": connection.asGroup.first,
+            "name": name, "kubeconfig": client.kubeconfig,
+            "context": client.context, "token": client.token, "as": client.asUser,
+            "as-group": client.asGroup.first,
         ]
         if from != nil, let flag: String = live.first(where: { $0.value != nil })?.key {
             throw ValidationError("--\(flag) does not go with --from")
@@ -66,8 +76,8 @@ struct ForkCommand: ReportingCommand {
             return try ClusterFork.objects(in: request, scratch: scratch)
         }
         lines.forEach { say($0) }
-        Hints.point(at: DataDirectory(dataDir))
-        let command = Hints.current.martlet("up", in: dataDir)
+        CommandWriter.point(at: DataDirectory(dataDir))
+        let command = CommandWriter.current.martlet("up", in: dataDir)
         say("next: \(command) --store-port 3379 --api-port 7443")
         try requireAllRead(fork.unreadableCount)
     }

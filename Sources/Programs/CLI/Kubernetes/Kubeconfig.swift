@@ -17,7 +17,7 @@ struct Kubeconfig {
     let contextName: String
     /// The file that defines the context.
     let contextFile: String
-    /// The data directory that `martlet start --name` has noted in the context.
+    /// The data directory that `martlet start` has noted in the context.
     let owner: String?
     /// The flags with which kubectl and Martlet choose this context again.
     let flags: [String]
@@ -28,9 +28,8 @@ struct Kubeconfig {
     init(path: String?, context requested: String?, warns: Bool = true) throws {
         var entries: [String: Entry] = [:]
         var current: String? = requested
-        let (files, fallback): ([String], String?) =
-            try path.map { ([$0], nil) } ?? Self.defaultPaths()
-        func read(_ file: String) throws {
+        let files: [String] = try path.map { [$0] } ?? Self.defaultPaths()
+        for file in files {
             let parsed = KubeconfigFile(try Self.document(in: file, warns: warns), path: file)
             current = current ?? parsed.currentContext
             for section in KubeconfigFile.Section.allCases {
@@ -40,8 +39,6 @@ struct Kubeconfig {
                 }
             }
         }
-        for file in files { try read(file) }
-        if current == nil, let fallback { try read(fallback) }
         guard let name: String = current else {
             throw CommandError("the kubeconfig has no current context; use --context")
         }
@@ -98,28 +95,18 @@ struct Kubeconfig {
         return text.isEmpty ? nil : text
     }
 
-    /// The fallback is read if the files have no current context.
-    private static func defaultPaths() throws -> (files: [String], fallback: String?) {
+    private static func defaultPaths() throws -> [String] {
         func mayExist(_ path: String) -> Bool { Files.exists(path) || Files.isHidden(path) }
         if let list: String = variable("KUBECONFIG") {
             let paths: [String] = list.split(separator: ":").map(String.init).filter(mayExist)
             guard !paths.isEmpty else { throw CommandError("KUBECONFIG: there is no file \(list)") }
-            return (paths, nil)
+            return paths
         }
-        let home: String = homePath
-        let local: String? = [".martlet/kubeconfig"].first(where: mayExist)
-        if Files.exists(home) { return ([home], local) }
-        guard let path: String = local ?? [home].first(where: mayExist) else {
-            if CallingUser.isBehindSudo, let directory = currentDataDirectory {
-                return ([directory.kubeconfigPath], nil)
-            }
-            if (try? DataDirectory(".martlet").load().holdsOnlyAStore()) == true {
-                throw CommandError(".martlet holds a store without Kubernetes; see `martlet store`")
-            }
+        guard mayExist(homePath) else {
             throw CommandError(
                 "no kubeconfig found; run `martlet start NAME`, or set KUBECONFIG to a cluster's")
         }
-        return ([path], nil)
+        return [homePath]
     }
 
     /// From `proxy-url`, or else from `HTTPS_PROXY`, `HTTP_PROXY` and `NO_PROXY`.

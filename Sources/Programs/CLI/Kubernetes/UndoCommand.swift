@@ -169,7 +169,8 @@ struct UndoCommand: ReportingCommand {
                 + (place.isEmpty ? "" : " in \(place)"),
             "  " + ChangesCommand.summary(of: action),
             "  undo: "
-                + Hints.current.martlet("undo --change \(ChangeText.text(action["revision"]))"),
+                + CommandWriter.current.martlet(
+                    "undo --change \(ChangeText.text(action["revision"]))"),
         ]
     }
 

@@ -58,7 +58,7 @@ struct WhyCommand: ReportingCommand {
     }
 
     private func paragraph(_ finding: JSON) -> [String] {
-        let text = FindingText(finding, hints: .current)
+        let text = FindingText(finding, commands: .current)
         return verbose ? text.verbose : text.short
     }
 }

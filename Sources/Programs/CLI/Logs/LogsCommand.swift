@@ -23,7 +23,7 @@ struct LogsCommand: ReportingCommand {
     @Flag(name: .shortAndLong, help: "Keep printing new lines.")
     var follow: Bool = false
 
-    @OptionGroup var place: AnyDirectoryFlags
+    @OptionGroup var place: ClusterFlags
 
     func perform() async throws {
         let directory: DataDirectory = place.directory

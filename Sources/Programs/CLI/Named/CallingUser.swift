@@ -1,10 +1,15 @@
 import Glibc
 import Host
-import Supervisor
 
 /// The person at the terminal, who under sudo is not the user of this process.
 enum CallingUser {
-    static var isBehindSudo: Bool { Hints.sudoCaller != nil }
+    static var isBehindSudo: Bool { sudoCaller != nil }
+
+    /// The user who ran this process with sudo, unless that is root.
+    private static var sudoCaller: uid_t? {
+        let uid: uid_t? = Kubeconfig.variable("SUDO_UID").flatMap { uid_t($0) }
+        return geteuid() == 0 && uid != 0 ? uid : nil
+    }
 
     static func home(of uid: uid_t) -> String? {
         guard let entry = unsafe getpwuid(uid)?.pointee else { return nil }
@@ -12,7 +17,7 @@ enum CallingUser {
     }
 
     static func home() throws(CommandError) -> String {
-        if let uid: uid_t = Hints.sudoCaller {
+        if let uid: uid_t = sudoCaller {
             guard let home: String = home(of: uid) else { throw unknown(uid) }
             return home
         }
@@ -24,7 +29,7 @@ enum CallingUser {
 
     /// Gives up what sudo gave, for good, so that files are read and written as the user's own.
     static func become() throws(CommandError) {
-        guard let uid: uid_t = Hints.sudoCaller else { return }
+        guard let uid: uid_t = sudoCaller else { return }
         guard let entry = unsafe getpwuid(uid)?.pointee else { throw unknown(uid) }
         guard unsafe initgroups(entry.pw_name, entry.pw_gid) == 0,
             unsafe setgid(entry.pw_gid) == 0, setuid(uid) == 0

@@ -6,7 +6,8 @@ package import HostFiles
 package enum ClusterPorts {
     private struct Series {
         let flag: String
-        /// Above the default, which stays free for a cluster without a name.
+        /// The flag's default, which only the cluster named `default` gets.
+        let usual: Int
         let first: Int
         let step: Int
         /// The ports of five replicas, relative to the flag's value.
@@ -15,24 +16,29 @@ package enum ClusterPorts {
     }
 
     private static let series: [Series] = [
-        Series(flag: "api-port", first: 6453, step: 10, offsets: [0, 1, 2, 3, 4]) {
+        Series(flag: "api-port", usual: 6443, first: 6453, step: 10, offsets: [0, 1, 2, 3, 4]) {
             $0.local?.apiPort = $1
         },
         Series(
-            flag: "store-port", first: 12_379, step: 50,
+            flag: "store-port", usual: 2379, first: 12_379, step: 50,
             offsets: [0, 1, 10, 11, 20, 21, 30, 31, 40, 41]
         ) { $0.local?.storePort = $1 },
-        Series(flag: "ingress-port", first: 8081, step: 1, offsets: [0]) {
+        Series(flag: "ingress-port", usual: 8080, first: 8081, step: 1, offsets: [0]) {
             $0.kubernetes.network.ingressPort = $1
         },
-        Series(flag: "ingress-tls-port", first: 8444, step: 1, offsets: [0]) {
+        Series(flag: "ingress-tls-port", usual: 8443, first: 8444, step: 1, offsets: [0]) {
             $0.kubernetes.network.ingressTLSPort = $1
         },
-        Series(flag: "proxy-health-port", first: 10_356, step: 1, offsets: [0]) {
+        Series(flag: "proxy-health-port", usual: 10_256, first: 10_356, step: 1, offsets: [0]) {
             $0.kubernetes.network.healthPort = $1
         },
     ]
     private static let candidatesMax: Int = 150
+
+    /// The ports of a cluster that is given none and chooses none.
+    static var usual: [String: Int] {
+        Dictionary(uniqueKeysWithValues: series.map { ($0.flag, $0.usual) })
+    }
 
     /// The ports that these flags give.
     package static func given(in flags: [GivenFlag]) -> [String: Int] {

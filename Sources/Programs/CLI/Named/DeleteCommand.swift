@@ -10,7 +10,7 @@ import Server
 import Supervisor
 
 /// `martlet delete`
-struct DeleteCommand: AsyncParsableCommand {
+struct DeleteCommand: AsyncParsableCommand, ChoosesCluster {
     static let configuration: CommandConfiguration = CommandConfiguration(
         commandName: "delete",
         abstract: "Stop a local cluster, and delete its data and its context.",
@@ -19,36 +19,27 @@ struct DeleteCommand: AsyncParsableCommand {
             and asks first.
             """)
 
-    @Argument(help: "The cluster's name.", completion: ShellCompletion.clusters)
-    var name: String?
-
-    @OptionGroup var flag: ClusterNameFlag
-
-    @Option(
-        help: "Data directory of a cluster without a name. By default .martlet.",
-        completion: .directory)
-    var dataDir: String?
+    @OptionGroup var operand: ClusterOperand
+    @OptionGroup var flags: ClusterFlags
 
     @Flag(name: .shortAndLong, help: "Delete without asking.")
     var yes: Bool = false
 
+    /// It finds its cluster by itself, because that may be damaged.
+    var chosenCluster: ClusterFlags? { nil }
+
     func validate() throws {
-        // An unset variable must not name the current directory.
-        if dataDir == "" { throw ValidationError("--data-dir is empty") }
+        // In a script, the name may be missing because a variable is not set.
+        guard [operand.cluster, flags.name, flags.dataDir].count(where: { $0 != nil }) == 1 else {
+            throw ValidationError("name one cluster, as NAME or with --name or --data-dir")
+        }
     }
 
     func run() async throws {
-        let choices: Int = [name, flag.name, dataDir].count { $0 != nil }
-        let directory = DataDirectory(dataDir ?? ".martlet")
-        guard choices == 1 || choices == 0 && ClusterRequest.holdsCluster(directory) else {
-            throw ValidationError("name one cluster, as NAME or with --name or --data-dir")
-        }
-        // In a script, the name may be missing because a variable is not set.
-        guard choices == 1 || yes || isatty(STDIN_FILENO) == 1 else {
-            throw ValidationError("name one cluster, or pass --yes to delete the one in .martlet")
-        }
+        let place: ClusterFlags = operand.or(flags)
         try await reportingErrors {
-            guard let name = name ?? flag.name ?? NamedCluster(at: directory)?.name else {
+            let directory: DataDirectory = try place.find().directory
+            guard let name: String = place.name ?? NamedCluster(at: directory)?.name else {
                 return try await deleteUnnamed(directory)
             }
             // Before the lock, so that other clusters can start while the question is open.
@@ -64,7 +55,7 @@ struct DeleteCommand: AsyncParsableCommand {
 
     /// The user has chosen this folder, so it must prove to hold a cluster and nothing else.
     private func deleteUnnamed(_ directory: DataDirectory) async throws {
-        Hints.point(at: directory)
+        CommandWriter.point(at: directory)
         guard try directory.hasOnlyFailedToStart || directory.load().layout.holdsAllReplicas,
             !directory.isJoinedHost
         else {
@@ -81,22 +72,12 @@ struct DeleteCommand: AsyncParsableCommand {
                 "nothing is deleted, because \(directory.path) also holds what may be yours:"
                     + " \(names); move that away first")
         }
-        if dataDir == nil { try requireNoOtherContext(directory) }
         try await confirm(directory)
         // Without this file, no merged context can be recognized.
         let source: JSON = (try? UserKubeconfig.read(directory.kubeconfigPath)) ?? .null
         let isDotted: Bool = directory.path.hasSuffix("/.") || directory.path.hasSuffix("/..")
         let path: String = (isDotted ? Files.resolved(directory.path) : nil) ?? directory.path
         try await Self.delete(DataDirectory(path), kubeconfigs: [], source: source)
-    }
-
-    private func requireNoOtherContext(_ directory: DataDirectory) throws {
-        if let other: DataDirectory = ContextNote.contextBesideFolder?.dataDirectory {
-            throw CommandError(
-                "say which cluster to delete: --data-dir .martlet for this folder's, or"
-                    + " \(ContextNote.flag(for: other)) for the current context's")
-        }
-        _ = ContextNote.tell(using: directory)
     }
 
     private func confirm(_ directory: DataDirectory) async throws {

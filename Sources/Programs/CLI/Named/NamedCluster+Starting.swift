@@ -25,8 +25,10 @@ extension NamedCluster {
         }
         var record: Record = try readRecord()
         let own: Set<Int> = isRunning ? ClusterPorts.used(by: record.ports) : []
+        let isFirst: Bool = name == Self.defaultName && record.ports.isEmpty
         record.ports = try ClusterPorts.choose(
-            given: ClusterPorts.given(in: given), previous: record.ports
+            given: ClusterPorts.given(in: given),
+            previous: isFirst ? ClusterPorts.usual : record.ports
         ) { port in
             own.contains(port)
                 || !claimed.contains(port)

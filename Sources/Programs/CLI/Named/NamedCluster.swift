@@ -1,4 +1,3 @@
-import ArgumentParser
 import Basics
 import Documents
 import Glibc
@@ -6,7 +5,7 @@ import Host
 import HostFiles
 import Supervisor
 
-/// A cluster that `martlet start --name` keeps below the user's home, and so finds from any folder.
+/// A cluster that `martlet start NAME` keeps below the user's home.
 struct NamedCluster {
     /// `DATA-DIR/named.json`
     struct Record: Equatable {
@@ -16,6 +15,8 @@ struct NamedCluster {
         var kubeconfigs: [String] = []
     }
 
+    /// That of the cluster which `start` and `up` run if they are given none.
+    static let defaultName: String = "default"
     private static let formatVersion: Int64 = 1
 
     let name: String
@@ -34,8 +35,8 @@ struct NamedCluster {
     /// Throws unless the cluster exists.
     init(existing name: String) throws(CommandError) {
         try self.init(name)
-        guard Files.isDirectory(directory.path) || ClusterRequest.holdsCluster(directory) else {
-            let list = Hints.current.martlet("list")
+        guard Files.isDirectory(directory.path) || directory.holdsCluster else {
+            let list = CommandWriter.current.martlet("list")
             let hint: String = geteuid() == 0 ? "" : ", or `sudo \(list)` for root's"
             throw CommandError("there is no cluster named \(name); see `martlet list`\(hint)")
         }
@@ -118,16 +119,5 @@ struct NamedCluster {
             "kubeconfigs": .array(record.kubeconfigs.map(JSON.string)),
         ]
         try Files.save(recordPath, json.bytes() + [0x0a], mode: 0o600)
-    }
-}
-
-/// `--name`, for the commands that act on one cluster.
-struct ClusterNameFlag: ParsableArguments {
-    @Option(
-        help: "A cluster that `martlet start --name` made.", completion: ShellCompletion.clusters)
-    var name: String?
-
-    func request(_ dataDir: Defaulted) -> ClusterRequest {
-        ClusterRequest(name: name, dataDir: dataDir)
     }
 }

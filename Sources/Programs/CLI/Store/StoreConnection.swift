@@ -9,10 +9,8 @@ import NIOPosix
 import RemoteStore
 
 /// How a store command finds the store: a data directory, or endpoints as etcdctl has them.
-struct StoreConnectionOptions: ParsableArguments, ClusterFlags {
-    @OptionGroup var cluster: ClusterNameFlag
-
-    @OptionGroup var local: LocalDataDirFlag
+struct StoreConnectionOptions: ParsableArguments, ChoosesCluster {
+    @OptionGroup var place: ClusterFlags
 
     @Option(
         help: """
@@ -34,14 +32,14 @@ struct StoreConnectionOptions: ParsableArguments, ClusterFlags {
     var user: String?
 
     /// The data directory, if that is what was given.
-    var directory: DataDirectory? { clusterRequest?.directory }
-    var clusterRequest: ClusterRequest? { endpoints == nil ? cluster.request(local.dataDir) : nil }
+    var directory: DataDirectory? { chosenCluster?.directory }
+    var chosenCluster: ClusterFlags? { endpoints == nil ? place : nil }
 
     func validate() throws {
-        if cluster.name != nil, endpoints != nil {
+        if place.name != nil, endpoints != nil {
             throw ValidationError("--name does not go with --endpoints")
         }
-        if local.dataDir.given != nil, endpoints != nil {
+        if place.dataDir != nil, endpoints != nil {
             throw ValidationError("--data-dir does not go with --endpoints")
         }
         if endpoints?.contains("https://") != true, cacert != nil || cert != nil || key != nil {
@@ -116,7 +114,7 @@ struct StoreConnection {
                 keyPath: options.key)
             return (store, [])
         }
-        let directory = options.cluster.request(options.local.dataDir).directory
+        let directory = options.place.directory
         let layout = try directory.load().currentLayout()
         if let external: ExternalStore = layout.externalStore {
             return (external, external.endpoints.indices.map { $0 + 1 })

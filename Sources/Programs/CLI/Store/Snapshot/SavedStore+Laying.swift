@@ -25,10 +25,16 @@ extension SavedStore {
     }
 }
 
-extension Hints {
+extension CommandWriter {
     /// The command that runs a data directory as what its layout says it is.
     func up(_ layout: ClusterLayout, in path: String) -> String {
         martlet("up", in: path) + (layout.isStoreOnly ? " --store-only" : "")
             + (layout.isPlaintext ? " --plaintext" : "")
+    }
+}
+
+extension Hints {
+    func up(_ layout: ClusterLayout, in path: String) -> String {
+        CommandWriter.current.up(layout, in: path)
     }
 }

@@ -69,7 +69,7 @@ struct StoreImport: ParsableCommand {
         work.revisionBump = bumpRevision
         let (lines, unreadable): ([String], Int) = try work.run(into: folder, replicas: replicas)
         for line in lines { print(line) }
-        print("next: \(Hints.current.martlet("up", in: dataDir)) --runtime containerd")
+        print("next: \(CommandWriter.current.martlet("up", in: dataDir)) --runtime containerd")
         try requireAllRead(unreadable)
     }
 
@@ -90,6 +90,6 @@ struct StoreImport: ParsableCommand {
             "imported revision \(header.revision)\(history): \(header.keys)"
                 + " keys, \(imported.changes) changes and \(imported.leases) leases for"
                 + " \(counted(replicas, "replica"));"
-                + " next: \(Hints.current.up(layout, in: dataDir))")
+                + " next: \(CommandWriter.current.up(layout, in: dataDir))")
     }
 }

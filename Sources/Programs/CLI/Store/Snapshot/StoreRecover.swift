@@ -6,7 +6,7 @@ import HostFiles
 import Restoring
 import Supervisor
 
-struct StoreRecover: ParsableCommand, ClusterFlags {
+struct StoreRecover: ParsableCommand {
     static let configuration = CommandConfiguration(
         commandName: "recover", abstract: "Create a new cluster from one surviving replica.",
         discussion: """
@@ -15,8 +15,7 @@ struct StoreRecover: ParsableCommand, ClusterFlags {
             even if acknowledged; a snapshot or archive may be more recent.
             """)
 
-    @OptionGroup var cluster: ClusterNameFlag
-    @OptionGroup var local: LocalDataDirFlag
+    @OptionGroup var place: ClusterFlags
     @Flag(help: "Confirm that the lost replicas will never be restarted.") var forceNewCluster =
         false
     @Option(help: "Number of the surviving replica (default: the most up to date).")
@@ -28,8 +27,7 @@ struct StoreRecover: ParsableCommand, ClusterFlags {
     @Option(help: "Add this to the revision. 0 keeps it and the history, except on a joined host.")
     var bumpRevision: Int64 = BackupRank.lineRevisions
 
-    var clusterRequest: ClusterRequest? { cluster.request(local.dataDir) }
-    private var directory: DataDirectory { cluster.request(local.dataDir).directory }
+    private var directory: DataDirectory { place.directory }
 
     func validate() throws {
         try validateNewStore(replicas: replicas, bumpRevision: bumpRevision)
@@ -70,9 +68,9 @@ struct StoreRecover: ParsableCommand, ClusterFlags {
         print("the old folders are in \(outcome.aside)")
         var next =
             outcome.isLocalCluster
-            ? (cluster.name == nil
-                ? Hints.current.up(layout, in: local.dataDir.value)
-                : Hints.current.martlet("start"))
+            ? (place.name == nil
+                ? CommandWriter.current.up(layout, in: place.dataDir ?? directory.path)
+                : CommandWriter.current.martlet("start"))
             : "start \(layout.replicas[0].name) with its flags but for --witness,"
                 + " and add others as to any cluster"
         if directory.isJoinedHost {
