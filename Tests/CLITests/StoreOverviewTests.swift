@@ -49,8 +49,8 @@ import Testing
             ])
     }
 
-    @Test(arguments: [MemberSurvey.Answer.unsupported, .failure("cut off from the follower")])
-    func theLeaderVouchesForAMemberWithoutAReport(answer: MemberSurvey.Answer) {
+    @Test func theLeaderVouchesForAMemberWithoutAReport() {
+        let answer = MemberSurvey.Answer.failure("cut off from the follower")
         let overview = StoreOverview([endpoint(report(2), [1: .report(report(1)), 3: answer])])
         #expect(overview.summary == "3 of 3 voters working: the store survives 1 more failure")
     }

@@ -6,7 +6,7 @@ import Objects
 import Reconciling
 import Testing
 
-/// Gateways with a status that release 0.3 wrote.
+/// Gateways that already have a status.
 struct UpgradedGatewayTests {
     private var localHost: ListenerHost {
         var host = ListenerHost()
@@ -41,36 +41,13 @@ struct UpgradedGatewayTests {
         return [numbers(upgraded), restarted, numbers(plan)]
     }
 
-    @Test(arguments: ["TCP", "UDP"])
-    func `A refused listener stays closed until its Gateway changes`(transport: String) {
+    @Test func `A listener that an earlier release refused is served`() {
         var old = gateway("g")
-        old.spec["listeners"] = [["name": "l", "port": 80, "protocol": .string(transport)]]
+        old.spec["listeners"] = [["name": "l", "port": 80, "protocol": "TCP"]]
         old.status["conditions"] = conditions("ListenersNotValid")
         old.status["listeners"] = listeners(
             "UnsupportedProtocol", "the protocol must be HTTP, HTTPS or TLS")
-        #expect(ports([old]) == [[], [], [80]])
-    }
-
-    @Test func `A refused Gateway stays closed, and its Secret unread`() {
-        var old = gateway("g")
-        old.spec["tls"] = ["backend": ["clientCertificateRef": ["name": "s"]]]
-        #expect(GatewayAPI.credentials(of: old).map(\.name) == ["s"])
-        old.status["conditions"] = conditions(
-            "Invalid", "spec.tls.backend: client certificates are not supported")
-        #expect(GatewayAPI.credentials(of: old).isEmpty && GatewayPlan([old]).wantedObjects.isEmpty)
-        #expect(ports([old]) == [[], [], [80]])
-    }
-
-    @Test func `A ListenerSet stays closed until its Gateway changes`() {
-        var old = gateway("g")
-        old.spec["allowedListeners"] = ["namespaces": ["from": "Same"]]
-        old.status["conditions"] = conditions("Accepted")
-        let spec: JSON = [
-            "parentRef": ["name": "g"],
-            "listeners": [["name": "l", "port": 81, "protocol": "HTTP"]],
-        ]
-        let set = object(GatewayAPI.listenerSet, "s", ["spec": spec])
-        #expect(ports([old, set]) == [[80], [80], [80, 81]])
+        #expect(ports([old]) == [[80], [80], [80]])
     }
 
     @Test func `A served Gateway keeps the host's address`() {
@@ -89,10 +66,6 @@ struct UpgradedGatewayTests {
         #expect(routes.map { GatewayAPI.needNewerKinds([old], among: [$0]) } == [true, false])
         old.spec["listeners"] = [["name": "l", "port": 80, "protocol": "TCP"]]
         #expect(GatewayAPI.needNewerKinds([old], among: []))
-        old.status["conditions"] = conditions("ListenersNotValid")
-        old.status["listeners"] = listeners(
-            "UnsupportedProtocol", "the protocol must be HTTP, HTTPS or TLS")
-        #expect(!GatewayAPI.needNewerKinds([old], among: []))
     }
 
     @Test func `A Gateway that lost a conflict gets no address of its own`() {

@@ -157,8 +157,7 @@ extension SeededRandom {
         let (fixture, values) = try patched(300) { $0.servesHistoryOnCaller = false }
         let (before, bytes) = (try snapshot(fixture), fixture.keyspace.fileUsage().bytesInUse)
         #expect(before.count < bytes / 20)
-        #expect(try !fixture.keyspace.packStep(allowsDeltas: false) && format(fixture) == 4)
-        try fixture.put("other", "value")
+        #expect(try format(fixture) == 4)
         while try fixture.keyspace.packStep() {}
         #expect(fixture.keyspace.fileUsage().bytesInUse < bytes / 20)
         #expect(fixture.keyspace.expandedBytes() > bytes * 9 / 10)

@@ -6,8 +6,11 @@ import TestSupport
 import Testing
 
 @Suite struct ClusterVersionTests {
-    /// The announcement of a member that has stored version 0.4.
-    private let stored: Int64 = 4 << 16 | 3
+    /// What release 0.7 announces.
+    private let previous: Int64 = 4 << 16 | 0x23
+    /// The announcement of a member that supports version 0.9, and of one that has stored it.
+    private let able: Int64 = 9 << 32 | 4 << 16 | 0x23
+    private let stored: Int64 = 9 << 32 | 9 << 16 | 0x23
     private let fourth = ReplicaMember(id: 4, name: "replica-4", peerHost: "", peerPort: 4)
     private let notices = Locked<[String]>([])
     private let scratch = TemporaryDirectory()
@@ -15,6 +18,7 @@ import Testing
     private func start(leads: Bool = false) throws -> CoreFixture {
         let fixture = try CoreFixture(in: scratch) { settings in
             settings.campaignsAtOnce = leads
+            settings.newestVersion = ClusterVersion(rawValue: 9)
             settings.notice = { [notices] line in notices.withLock { $0.append(line) } }
         }
         if leads {
@@ -37,20 +41,20 @@ import Testing
     {
         let first = try start(leads: true)
         first.environment.down = [3]
-        try first.tick(2) { [first.announcement(1)] }
-        try first.confirm()
-        #expect(try version(first) == "0.3")
-        try first.tick { [first.announcement(from: 3, 1)] }
-        #expect(try version(first) == "0.3")
+        try first.tick(2) { [first.announcement(able), first.announcement(from: 3, previous)] }
         try first.confirm()
         #expect(try version(first) == "0.4")
+        try first.tick { [first.announcement(from: 3, able)] }
+        #expect(try version(first) == "0.4")
+        try first.confirm()
+        #expect(try version(first) == "0.9")
         first.end()
         try FileSystem.removeTree(first.keyspacePath)
 
         let second = try start()
         defer { second.end() }
-        try second.step([second.announcement(3 << 16 | 1), .peerUp(2)])
-        #expect(try version(second) == "0.4")
+        try second.step([second.announcement(previous), .peerUp(2)])
+        #expect(try version(second) == "0.9")
         let told = second.environment.answers.compactMap { answer -> Int64? in
             if case .value(let bits) = answer.body { bits & stored } else { nil }
         }
@@ -62,12 +66,12 @@ import Testing
         let fixture = try start()
         defer { fixture.end() }
         try fixture.follow([.nothing])
-        try fixture.tick { [fixture.announcement(1), fixture.announcement(from: 3, 1)] }
+        try fixture.tick { [fixture.announcement(able), fixture.announcement(from: 3, able)] }
         let tokens = fixture.environment.messages.flatMap { message -> [UInt64] in
             if case .readIndex(let tokens) = message.body { tokens } else { [] }
         }
         try fixture.step([fixture.message(.readIndexResponse(index: 2, tokens: tokens))])
-        #expect(try version(fixture) == "0.3")
+        #expect(try version(fixture) == "0.4")
         let change = MembershipChange.addLearner(4, context: fourth.encoded()).encoded()
         let entry = Entry(
             term: 1, index: 2, kind: missesOne ? .membership : .normal,
@@ -75,39 +79,45 @@ import Testing
         try fixture.step([
             fixture.message(.append(prevIndex: 1, prevTerm: 1, entries: [entry], commit: 2))
         ])
-        #expect(try version(fixture) == (missesOne ? "0.3" : "0.4"))
+        #expect(try version(fixture) == (missesOne ? "0.4" : "0.9"))
     }
 
     @Test func `A damaged copy is reported, and replaced by a peer's once there is room`() throws {
         try start().end()
         try scratch.write("replica-1/cluster-version", [0, 0, 0, 0, 9, 0])
+        let repaired = try start()
+        #expect(try noticed("cluster-version is damaged") == 1 && version(repaired) == "0.4")
+        repaired.end()
         let fixture = try start()
         defer { fixture.end() }
         #expect(noticed("cluster-version is damaged") == 1)
         fixture.environment.versionFailure = .noSpace("the disk")
         try fixture.step([fixture.announcement(stored)])
         #expect(!fixture.core.isShort([]))
-        #expect(try version(fixture) == "0.3")
+        #expect(try version(fixture) == "0.4")
         #expect(fixture.core.isShort([]) && noticed("cannot store") == 1)
         fixture.environment.versionFailure = nil
         try fixture.tick(100)
-        #expect(try version(fixture) == "0.4")
+        #expect(try version(fixture) == "0.9")
     }
 
-    @Test func `A new member gets no data until it has announced release 0.4`() throws {
+    /// Release 0.3 announces nothing, and 0.4 lacks a bit.
+    @Test(arguments: [(nil, false), (3, false), (4 << 16 | 0x23, true)] as [(Int64?, Bool)])
+    func `A new member that is too old gets no data`(bits: Int64?, isRaised: Bool) throws {
         let fixture = try start(leads: true)
         defer { fixture.end() }
-        try fixture.step([fixture.announcement(stored)])
+        try fixture.step([fixture.announcement(isRaised ? stored : previous)])
         _ = try fixture.ask(.changeMembers(.add(fourth, staysLearner: false)))
         try fixture.acknowledge()
         let added = try #require(fixture.environment.status.members.first { $0.peerPort == 4 })
         let asks = fixture.message(
             from: added.id, .appendRejected(index: 0, hintIndex: 0, hintTerm: 0))
         try fixture.step([.greeted(added)])
+        if let bits { try fixture.step([fixture.announcement(from: added.id, bits)]) }
         try fixture.tick(310) { [fixture.message(.heartbeatResponse(read: 0)), asks] }
         #expect(fixture.environment.snapshotReceivers.isEmpty)
-        #expect(noticed("gets no data: it must run release 0.4 or later") == 1)
-        try fixture.step([fixture.announcement(from: added.id, 1), asks])
+        #expect(noticed("gets no data: upgrade it to release \(isRaised ? "0.9" : "0.7")") == 1)
+        try fixture.step([fixture.announcement(from: added.id, isRaised ? able : previous), asks])
         #expect(fixture.environment.snapshotReceivers == [added.id])
     }
 
@@ -137,6 +147,6 @@ import Testing
             members: source.environment.status.members)
         let restored = try start()
         defer { restored.end() }
-        #expect(try version(restored) == "0.4")
+        #expect(try version(restored) == ClusterVersion.newest.description)
     }
 }

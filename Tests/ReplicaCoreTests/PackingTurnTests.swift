@@ -4,7 +4,7 @@ import ReplicaCore
 import Testing
 
 @Suite struct PackingTurnTests {
-    @Test func `Records are packed only once no member runs release 0.3`() throws {
+    @Test func `A follower packs its records while it ticks`() throws {
         let fixture = try CoreFixture {
             ($0.keyspace.packing, $0.keyspace.servesHistoryOnCaller) = (.eager, true)
             $0.keyspace.packing.stepBytes = 1 << 20
@@ -15,31 +15,7 @@ import Testing
         try fixture.follow(
             Array(repeating: .commit(CommitRequest(guards: [], mutations: [put])), count: 10))
         let keyspace = try #require(fixture.environment.keyspace)
-        let plain = keyspace.fileUsage().bytesInUse
-        try fixture.step([fixture.announcement(1)])
         try fixture.tick(5)
-        #expect(keyspace.fileUsage().bytesInUse == plain)
-        try fixture.step([fixture.announcement(from: 3, 4 << 16 | 3)])
-        try fixture.tick(5)
-        #expect(keyspace.fileUsage().bytesInUse < plain / 3)
-    }
-
-    @Test(arguments: [false, true])
-    func `The first delta waits until no member runs release 0.4`(isUpgraded: Bool) throws {
-        let fixture = try CoreFixture {
-            ($0.keyspace.packing, $0.keyspace.servesHistoryOnCaller) = (.eager, true)
-        }
-        defer { fixture.end() }
-        let put = CommitRequest.Mutation.put(key: [1], value: [7], lease: 0)
-        try fixture.follow(
-            Array(repeating: .commit(CommitRequest(guards: [], mutations: [put])), count: 10))
-        let upgraded: Int64 = 4 << 16 | 1 << 5 | 3
-        try fixture.step([
-            fixture.announcement(upgraded),
-            fixture.announcement(from: 3, isUpgraded ? upgraded : 3),
-        ])
-        try fixture.tick(5)
-        let keyspace = try #require(fixture.environment.keyspace)
-        #expect((keyspace.replacedBytes > 0) == isUpgraded)
+        #expect(keyspace.fileUsage().bytesInUse < 10 * 50_000 / 3 && keyspace.replacedBytes > 0)
     }
 }

@@ -89,7 +89,7 @@ import Testing
         #expect(forwarded(fixture) == [put.encode()] && answer.withLock { $0 == nil })
     }
 
-    @Test func `A leader takes an origin only in its term, and if all members read it`() throws {
+    @Test func `A leader takes an origin only in its term`() throws {
         let fixture = try CoreFixture { $0.campaignsAtOnce = true }
         defer { fixture.end() }
         try fixture.elect()
@@ -101,11 +101,6 @@ import Testing
             try fixture.step([.peerRequests(from: 2, [request], nil)])
             return fixture.core.raft?.lastIndex != before
         }
-        try fixture.step([fixture.announcement(1)])
-        #expect(try !isTaken(term: 1))
-        try fixture.step([fixture.announcement(from: 3, 1)])
-        try fixture.tick()
-        try fixture.confirm()
         #expect(try !isTaken(term: 2))
         #expect(try isTaken(term: 1))
         let restarted = ReplicaMember(id: 3, name: "replica-3", peerHost: "", peerPort: 3)

@@ -31,8 +31,7 @@ extension Raft {
         }
     }
 
-    /// The members that have acknowledged more than this leader's log held. Only those of release
-    /// 0.5 and earlier do, which cannot notice a conflict themselves. They count as down.
+    /// The members that have acknowledged more than this leader's log held. They count as down.
     public var conflictingMembers: [UInt64] { peers.filter(\.hasConflict).map(\.id) }
 
     /// A snapshot does not show which entries it stands for. An empty append names the first of

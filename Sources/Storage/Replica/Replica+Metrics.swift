@@ -27,7 +27,8 @@ extension Replica: MetricSource {
             "etcd_server_proposals_applied_total", "The last entry that is applied here.",
             status.appliedIndex)
         text.sample(
-            "martlet_cluster_version", .gauge, "The oldest release that may be a member.",
+            "martlet_cluster_version", .gauge,
+            "The newest release whose formats the members may use.",
             labels: "cluster_version=\"\(status.clusterVersion)\"", value: "1")
         text.gauge("martlet_log_bytes", "Bytes of the log in use.", status.logBytes)
         if let keyspace { write(keyspace, to: &text) }

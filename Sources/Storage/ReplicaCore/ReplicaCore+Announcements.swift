@@ -4,13 +4,13 @@ import Raft
 /// until it says something else or connects anew.
 extension ReplicaCore {
     var ownAnnouncement: Announcement {
-        var own: Announcement = [.readsOrigins, .readsDeltas]
-        if version.stored >= .origins { own.insert(.takesOrigins) }
+        var own: Announcement = [.readsInitialFormats, .takesOrigins]
         if canLead { own.insert(.canLead) }
         if freePages.isWanted { own.insert(.wantsToDefragment) }
         if freePages.isRunning { own.insert(.isDefragmenting) }
         own.priority = settings.leaderPriority
         own.clusterVersion = version.stored
+        own.newestVersion = settings.newestVersion
         return own
     }
 

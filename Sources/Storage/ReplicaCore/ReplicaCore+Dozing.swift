@@ -14,7 +14,7 @@ extension ReplicaCore {
             && leases.isActive && !leases.lessor.hasRenewals && waiting.isEmpty && queued.isEmpty
             && cluster.alarms.isEmpty && !changes.hasLeaderWork && peers.leavers.isEmpty
             && handover.transfers.isEmpty && handover.stopDeadline == nil && !service.isOut
-            && version.stored == .newest
+            && version.stored == settings.newestVersion
     }
 
     /// Decides at the end of a round how many ticks may pass before the next one.

@@ -10,7 +10,7 @@ extension ReplicaCore {
         try clock.check(now: now, heartbeatMilliseconds: settings.heartbeatMilliseconds)
         try peers.check(cluster, ticks: ticks)
         try announcements.check(version: version.stored)
-        try version.check()
+        try version.check(newest: settings.newestVersion)
         try changes.check(isBlank: raft?.isBlank ?? true)
         try queued.check()
         try waiting.check(applied: state.appliedIndex, term: state.appliedTerm)

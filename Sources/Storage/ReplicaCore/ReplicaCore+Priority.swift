@@ -13,7 +13,7 @@ extension ReplicaCore {
             && !cluster.alarms.contains(ClusterAlarm(memberID: memberID, kind: .noSpace))
     }
 
-    /// A member of release 0.3 announces nothing, and has the default.
+    /// A member that has announced nothing yet has the default.
     func priority(of member: UInt64) -> Int8 { announcements.heard[member]?.priority ?? 0 }
 
     /// Of the voters that follow this leader and are in good order, the one that should lead.

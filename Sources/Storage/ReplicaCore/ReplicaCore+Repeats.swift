@@ -15,7 +15,7 @@ extension ReplicaCore {
 
     /// As leader: whether a command with this origin may enter the log now.
     func takes(_ origin: CommandOrigin) -> Bool {
-        raft?.role == .leader && raft?.term == origin.term && version.stored >= .origins
+        raft?.role == .leader && raft?.term == origin.term
     }
 
     /// Before a committed entry is applied: it may be a write whose index the leader never told.

@@ -2,7 +2,7 @@ import Raft
 import Watchdog
 
 /// A replica whose disk hangs still answers heartbeats. It notices the stall from its own syncs,
-/// and its leader from the durable index, which also works for a follower of an older release.
+/// and its leader from the durable index.
 extension ReplicaCore {
     /// A cluster's only voter goes on serving reads, because its clients have nowhere else to go.
     var isOutForStall: Bool { stalls.own.isStalled && raft?.isOnlyVoter == false }

@@ -9,7 +9,7 @@ extension ReplicaCore {
     /// The newest version that all members are known to support, learners and absent ones included.
     private var supportedByAll: ClusterVersion {
         guard isStateKnown, raft?.membership == cluster.membership else { return .initial }
-        var lowest: ClusterVersion = .newest
+        var lowest: ClusterVersion = settings.newestVersion
         for member in cluster.members where member.id != memberID {
             if Mutant.isOn(.versionRaisedEarly), !environment.isUp(member.id) { continue }
             lowest = min(lowest, announcements.supportedVersion(of: member.id))
@@ -20,7 +20,8 @@ extension ReplicaCore {
     /// Called on each tick.
     func watchVersion() {
         reportOlderMembers()
-        guard version.known < .newest, version.confirmation == .idle, raft?.leader != 0,
+        guard version.known < settings.newestVersion, version.confirmation == .idle,
+            raft?.leader != 0,
             !space.isAside,
             supportedByAll > version.known
         else { return }
@@ -35,7 +36,7 @@ extension ReplicaCore {
 
     /// Takes over a version that a replica of this cluster has stored.
     func learn(_ stored: ClusterVersion) throws(ReplicaFailure) {
-        guard stored <= .newest else {
+        guard stored <= settings.newestVersion else {
             throw ReplicaFailure(
                 .foreignDirectory,
                 "the cluster's version is \(stored): start release \(stored) or later on"
@@ -69,13 +70,13 @@ extension ReplicaCore {
     }
 
     private func reportOlderMembers() {
-        guard version.stored > .initial else { return }
-        for peer in announcements.overdue(atTick: ticks)
+        let needed: ClusterVersion = max(version.known, .oldestPeer)
+        for peer in announcements.overdue(atTick: ticks, for: version.known)
         where cluster.member(peer) != nil && environment.isUp(peer) {
             let refusal: String = isAdmitted(peer) ? "" : ", and gets no data"
             settings.notice(
-                "\(name(of: peer)) has not announced support for the cluster's version\(refusal):"
-                    + " it must run release \(version.stored) or later")
+                "\(name(of: peer)) is too old for this cluster\(refusal):"
+                    + " upgrade it to release \(needed) or later")
         }
     }
 }

@@ -351,18 +351,11 @@ public final class ReplicaCore {
         }
     }
 
-    /// Not while a member may run release 0.3: until then this one can go back, too.
     /// Returns whether there may be more to pack.
     private func packRecords() throws(ReplicaFailure) -> Bool {
-        guard isStateKnown, !space.isLow, version.stored >= .packedRecords else { return false }
-        // Likewise the first delta waits until no member runs 0.4.
-        let allowsDeltas: Bool =
-            keyspace.replacedBytes > 0
-            || cluster.members.allSatisfy {
-                $0.id == memberID || announcements.heard[$0.id]?.contains(.readsDeltas) == true
-            }
+        guard isStateKnown, !space.isLow else { return false }
         do throws(KeyspaceError) {
-            return try keyspace.packStep(allowsDeltas: allowsDeltas)
+            return try keyspace.packStep()
         } catch {
             throw ReplicaFailure(error)
         }

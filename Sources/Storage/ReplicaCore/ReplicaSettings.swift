@@ -19,6 +19,8 @@ public struct ReplicaSettings: Sendable {
     public var isNewCluster = false
     /// A leader hands over to a voter with a higher priority that is in good order.
     public var leaderPriority: Int8 = 0
+    /// The highest cluster version that this replica supports. Tests set it to imitate an upgrade.
+    public var newestVersion: ClusterVersion = .newest
     /// Stand for election at once if the log is empty.
     public var campaignsAtOnce = false
     public var heartbeatMilliseconds: UInt64 = 50

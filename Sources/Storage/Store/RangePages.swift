@@ -2,7 +2,7 @@ import Basics
 
 /// Reads a range in key order, in pages that are bounded in bytes.
 ///
-/// Martlet ends a page by its size. etcd and older releases only count keys, so each page also asks
+/// Martlet ends a page by its size. etcd only counts keys, so each page also asks
 /// for a number of keys that suits the size of those in the previous one.
 package struct RangePages: Sendable {
     private static let pageBytes: Int = 1 << 20

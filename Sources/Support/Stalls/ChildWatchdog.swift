@@ -17,7 +17,7 @@ package struct ChildWatchdog: Sendable {
     private let name: String
     private let sparesStopped: Bool
     private var watch: ProcessWatch = ProcessWatch()
-    /// A child that has never reported is not watched, because it may be of an older release.
+    /// A child is watched from its first report on.
     private var counters: [String: UInt64] = [:]
     private var lastLook: MonotonicTime?
     /// The child's threads and those of its helper programs, while it is slow or stalled.

@@ -28,7 +28,7 @@ package final class StallSheet: Sendable {
         _ = unsafe pwrite(descriptor, page, Self.bytes, 0)
     }
 
-    /// The path of a process's sheet; nil if it has none, as a supervisor of release 0.6.
+    /// The path of a process's sheet; nil if it has none.
     package static func path(in pid: Int32) -> String? {
         Files.kernelEntries("/proc/\(pid)/fd").map { "/proc/\(pid)/fd/\($0)" }.first {
             Files.linkTarget($0)?.hasPrefix("/memfd:") == true && read($0, now: nil) != nil

@@ -208,6 +208,8 @@ public final class Simulation {
             clusterID: Self.clusterID, name: member(number).name, members: [],
             seed: options.seed &* 31 &+ UInt64(number))
         scenario.set(&settings)
+        // The members support a version that no release has yet, so that every run raises it.
+        settings.newestVersion = ClusterVersion(rawValue: ClusterVersion.newest.rawValue + 1)
         if !scenario.priorities.isEmpty {
             settings.leaderPriority = scenario.priorities[number - 1]
         }

@@ -112,10 +112,6 @@ package struct StoreOverview {
         if let endpoint, endpoint.isOutOfService { return (.failed, endpoint.failure ?? "") }
         if isHeard == true { return (.working, "ok, says the leader") }
         let answers: [MemberSurvey.Answer] = sources.compactMap { $0.peers?[member.id] }
-        if answers.contains(.unsupported) {
-            if isHeard == false { return (.failed, "the leader does not hear it") }
-            return (.unknown, "unknown: it runs, but its release gives no report")
-        }
         if case .failure(let reason)? = answers.first {
             return (.failed, "unreachable: \(member.peerAddress): \(reason)")
         }

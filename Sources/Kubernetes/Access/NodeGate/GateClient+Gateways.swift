@@ -118,7 +118,7 @@ extension GateClient {
             else { continue }
             let hasParent: Bool = try await all(GatewayAPI.gateway, in: parent.namespace).contains {
                 $0.name == parent.name && classes.contains($0.spec["gatewayClassName"])
-                    && GatewayAPI.allowsSets($0) && !StandingRefusals($0).ignoresSets
+                    && GatewayAPI.allowsSets($0)
             }
             if hasParent { return true }
         }

@@ -26,7 +26,7 @@ extension GateClient {
         case nothing
     }
 
-    /// A feature whose objects a network process of release 0.3 could not read.
+    /// A feature whose objects a network process may read only while the cluster uses it.
     enum Feature: Sendable {
         case addressPool, newerGatewayKinds
 

@@ -40,7 +40,7 @@ public enum GatewayAPI {
     public static let backendTLSPolicy: ResourceKind = kind(
         "BackendTLSPolicy", "backendtlspolicies")
 
-    /// The node gate of release 0.3 denies these, and later ones do until a Gateway needs them.
+    /// The node gate denies these until a Gateway needs them.
     public static let newerKinds: [ResourceKind] = [listenerSet, tcpRoute, udpRoute]
     public static let kinds: [ResourceKind] =
         [gatewayClass, gateway, httpRoute, grpcRoute, tlsRoute, referenceGrant, backendTLSPolicy]
@@ -98,7 +98,6 @@ public enum GatewayAPI {
         var all: [Reference] = (gateway.spec["listeners"]?.elements ?? []).flatMap {
             certificates(of: $0, in: gateway.namespace)
         }
-        guard !StandingRefusals(gateway).coversCredentials else { return all }
         let frontend: JSON = gateway.spec.path("tls", "frontend") ?? [:]
         let settings: [JSON?] =
             [frontend["default"]] + (frontend["perPort"]?.elements ?? []).map { $0["tls"] }

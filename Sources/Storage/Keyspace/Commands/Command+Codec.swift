@@ -3,7 +3,7 @@ public import Basics
 extension Command {
     /// A reader refuses a version that it does not know.
     static let version: UInt8 = 2
-    /// The same with a `CommandOrigin` behind the time. Release 0.3 cannot read it.
+    /// The same with a `CommandOrigin` behind the time.
     static let versionWithOrigin: UInt8 = 3
     /// Where the time stands, and its length.
     static let stamp: Range<Int> = 1..<9

@@ -38,7 +38,7 @@ final class Packer: Sendable {
     /// Gives `move` the batch that is ready, and has the next one prepared. If `move` throws, it
     /// gets the same batch next time. Returns whether there may be more to do.
     func step(
-        revision: Int64, allowsDeltas: Bool,
+        revision: Int64,
         _ move: (PackingScan.Batch) throws(KeyspaceError) -> Void
     ) throws(KeyspaceError) -> Bool {
         switch inner.withLock({ $0.phase }) {
@@ -49,7 +49,7 @@ final class Packer: Sendable {
         }
         let bytes: Int64? = try readers.read { view throws(KeyspaceError) in try view.plainBytes() }
         let makesDeltas: Bool = inner.withLock { inner in
-            inner.makesDeltas = allowsDeltas && inner.largeUpdateAt > inner.scan.deltasDoneAt
+            inner.makesDeltas = inner.largeUpdateAt > inner.scan.deltasDoneAt
             return inner.makesDeltas
         }
         guard let bytes, makesDeltas || bytes > plainBytesMax else {
@@ -130,14 +130,12 @@ extension Keyspace {
 
     /// Carries on with packing old records; true while there may be more. The caller only moves
     /// chunks that another thread has compressed. Nothing changes that a client can read.
-    ///
-    /// - Parameter allowsDeltas: whether the file may take format 6, which 0.4 cannot open.
     @discardableResult
-    public func packStep(allowsDeltas: Bool = true) throws(KeyspaceError) -> Bool {
+    public func packStep() throws(KeyspaceError) -> Bool {
         // A copy that is being made would not get the batch.
         guard backlog.withLock({ $0 == nil }) else { return true }
         do throws(KeyspaceError) {
-            return try packer.step(revision: revision, allowsDeltas: allowsDeltas) {
+            return try packer.step(revision: revision) {
                 batch throws(KeyspaceError) in
                 for part in batch.parts {
                     try change(loadsPrevious: false) { applier throws(KeyspaceError) in

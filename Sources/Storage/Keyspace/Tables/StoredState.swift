@@ -10,7 +10,7 @@ package struct StoredState: Sendable, Hashable {
     static let formatVersion: UInt32 = 6
     /// Written while there is no delta record.
     private static let packedFormatVersion: UInt32 = 5
-    /// Written until a chunk is packed, and in snapshots, so that older releases read those.
+    /// Written until a chunk is packed, and in snapshots.
     private static let plainFormatVersion: UInt32 = 4
     /// What was written before stays readable: history had an entry of every change before format
     /// 4, and in format 2 entries of another form.

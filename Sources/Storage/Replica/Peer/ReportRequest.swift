@@ -53,9 +53,7 @@ final class ReportRequest: ChannelInboundHandler {
         do {
             guard let frame = try reader.next() else { return }
             guard frame.kind == .report else {
-                // Releases up to 0.4 name the field of the hello that they cannot decode.
-                let text = String(decoding: frame.body, as: UTF8.self)
-                return answer.succeed(text.hasPrefix("purpose ") ? .unsupported : .failure(text))
+                return answer.succeed(.failure(String(decoding: frame.body, as: UTF8.self)))
             }
             let report = try MemberReport(decoding: frame.body)
             guard report.memberID == hello.to || report.memberID == 0 else {

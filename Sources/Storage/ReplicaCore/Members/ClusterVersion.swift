@@ -1,16 +1,17 @@
-/// The oldest release that may be a member of a cluster. Members use nothing that it cannot read.
+/// The newest release whose formats a cluster may use, because all of its members support them.
 ///
 /// Only a release that adds to what members exchange or store has a version of its own.
 public struct ClusterVersion: Sendable, Hashable, Comparable, CustomStringConvertible {
-    /// Of a cluster whose members have not all been heard yet.
-    public static var initial: ClusterVersion { ClusterVersion(rawValue: 3) }
+    /// Below every version: what a member has stored whose file is damaged, and what one supports
+    /// that has not announced anything.
+    static var unknown: ClusterVersion { ClusterVersion(rawValue: 0) }
+    /// What every cluster begins with.
+    public static var initial: ClusterVersion { ClusterVersion(rawValue: 4) }
     /// The highest that this program supports.
     public static var newest: ClusterVersion { ClusterVersion(rawValue: 4) }
 
-    /// From here on a command may have a `CommandOrigin`.
-    static var origins: ClusterVersion { ClusterVersion(rawValue: 4) }
-    /// From here on a replica packs old records.
-    static var packedRecords: ClusterVersion { ClusterVersion(rawValue: 4) }
+    /// The oldest release that this one runs beside, in a store or in a cluster of hosts.
+    public static var oldestPeer: ClusterVersion { ClusterVersion(rawValue: 7) }
 
     /// The major number in the high byte, and the minor number in the low one.
     public let rawValue: UInt16

@@ -4,8 +4,6 @@ public import Basics
 public struct MemberSurvey: Sendable, Hashable {
     public enum Answer: Sendable, Hashable {
         case report(MemberReport)
-        /// The member runs a release that makes no reports.
-        case unsupported
         /// Why there is no report.
         case failure(String)
     }
@@ -27,7 +25,6 @@ public struct MemberSurvey: Sendable, Hashable {
             let (kind, body): (UInt8, Bytes) =
                 switch answer {
                 case .report(let report): (1, report.encoded())
-                case .unsupported: (2, [])
                 case .failure(let reason): (3, Bytes(reason.utf8))
                 }
             writer.writeVarint(id)
@@ -48,7 +45,6 @@ public struct MemberSurvey: Sendable, Hashable {
             let body: Bytes = try reader.readCounted("answer")
             switch kind {
             case 1: answers[id] = .report(try MemberReport(decoding: body))
-            case 2: answers[id] = .unsupported
             case 3: answers[id] = .failure(String(decoding: body, as: UTF8.self))
             default: break
             }

@@ -38,7 +38,7 @@ extension ReplicaDirectory {
             } ?? .initial
         } catch {
             notice("\(error); the cluster's version is taken from its members again")
-            return .initial
+            return .unknown
         }
     }
 

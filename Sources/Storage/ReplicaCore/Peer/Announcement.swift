@@ -1,19 +1,17 @@
-/// What a member tells all others about itself, unasked. It travels as an answer to no request,
-/// which release 0.3 ignores: docs/internals/formats/peer-protocol.md.
+/// What a member tells all others about itself, unasked. It travels as an answer to no request:
+/// docs/internals/formats/peer-protocol.md.
 struct Announcement: OptionSet, Sendable, Hashable {
     var rawValue: Int64
 
-    /// It can apply commands that have a `CommandOrigin`.
-    static let readsOrigins: Announcement = Announcement(rawValue: 1 << 0)
-    /// As leader it takes such commands, because every member can.
+    /// As leader it takes commands that have a `CommandOrigin`.
     static let takesOrigins: Announcement = Announcement(rawValue: 1 << 1)
+    /// It reads the formats of `ClusterVersion.initial`: such commands, and delta records.
+    static let readsInitialFormats: Announcement = Announcement(rawValue: 1 << 0 | 1 << 5)
 
     /// It is fit to lead: its state is good, and it has space and a quorum.
     static let canLead: Announcement = Announcement(rawValue: 1 << 2)
     static let wantsToDefragment: Announcement = Announcement(rawValue: 1 << 3)
     static let isDefragmenting: Announcement = Announcement(rawValue: 1 << 4)
-    /// It can open a keyspace file with delta records.
-    static let readsDeltas: Announcement = Announcement(rawValue: 1 << 5)
 
     private static let answerNumber: UInt64 = 1
 
@@ -34,10 +32,20 @@ struct Announcement: OptionSet, Sendable, Hashable {
         set { rawValue = (rawValue & ~0xFF00) | (Int64(UInt8(bitPattern: newValue)) << 8) }
     }
 
-    /// The version that it has stored, in bits 16 to 31. Release 0.4 sends 0 and ignores them.
+    /// The version that it has stored, in bits 16 to 31.
     var clusterVersion: ClusterVersion {
         get { ClusterVersion(rawValue: UInt16(truncatingIfNeeded: rawValue >> 16)) }
         set { rawValue = (rawValue & ~0xFFFF_0000) | (Int64(newValue.rawValue) << 16) }
+    }
+
+    /// The newest version that it supports, in bits 32 to 47. Release 0.7 leaves them empty.
+    var newestVersion: ClusterVersion {
+        get {
+            guard contains(.readsInitialFormats) else { return .unknown }
+            let named = ClusterVersion(rawValue: UInt16(truncatingIfNeeded: rawValue >> 32))
+            return max(named, .initial)
+        }
+        set { rawValue = (rawValue & ~0xFFFF_0000_0000) | (Int64(newValue.rawValue) << 32) }
     }
 
     var answer: PeerAnswer { PeerAnswer(number: Self.answerNumber, body: .value(rawValue)) }

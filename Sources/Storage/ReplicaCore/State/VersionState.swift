@@ -17,7 +17,7 @@ struct VersionState {
 
     init(stored: ClusterVersion) {
         self.stored = stored
-        known = stored
+        known = max(stored, .initial)
     }
 
     mutating func raise(to version: ClusterVersion) { known = max(known, version) }
@@ -35,7 +35,7 @@ struct VersionState {
         return true
     }
 
-    func check() throws(BrokenInvariant) {
-        try require(stored <= known && known <= .newest, "stored <= known <= supported version")
+    func check(newest: ClusterVersion) throws(BrokenInvariant) {
+        try require(stored <= known && known <= newest, "stored <= known <= supported version")
     }
 }

@@ -95,8 +95,7 @@ actor GatewayController {
         changed.continuation.yield()
     }
 
-    /// False while no Gateway needs them, with a server of release 0.3, and without any server
-    /// unless the host has a copy.
+    /// False while no Gateway needs them, and without any server unless the host has a copy.
     private func canRead(_ kinds: [ResourceKind]) async -> Bool {
         for kind in kinds where (try? await store.range(RangeRequest(kind.prefix()))) == nil {
             return false
@@ -130,7 +129,6 @@ actor GatewayController {
 
     private var isWriter: Bool { !plan.host.statusAddresses.isEmpty }
 
-    /// A server of release 0.2 denies this read, like those of the kinds.
     private func waitForDefinition() async {
         let name: String = GatewayAPI.gatewayClass.qualifiedPlural
         var request = RangeRequest(
@@ -144,8 +142,7 @@ actor GatewayController {
                 try await watcher.waitForChange(of: request.range, after: response.revision)
             } catch {
                 isReady = true
-                let isDenied: Bool = (error as? StoreError)?.code == .permissionDenied
-                try? await Task.sleep(for: .seconds(isDenied ? 10 : 1))
+                try? await Task.sleep(for: .seconds(1))
             }
         }
     }

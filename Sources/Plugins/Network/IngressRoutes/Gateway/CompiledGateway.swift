@@ -61,8 +61,7 @@ package struct CompiledListener: Sendable, Equatable {
     private(set) var refusal: Fault?
     private(set) var unknownKinds: Fault?
 
-    /// `standing` has the reasons of refusals that outlast an upgrade, by listener name.
-    init(_ json: JSON, of holder: Object, standing: [String: String] = [:]) {
+    init(_ json: JSON, of holder: Object) {
         name = json.text("name")
         namespace = holder.namespace
         key = ListenerKey(
@@ -107,7 +106,6 @@ package struct CompiledListener: Sendable, Equatable {
         } else if mode == .https, passes {
             refusal = .unsupported("an HTTPS listener must terminate TLS")
         }
-        if let reason = standing[name] { refusal = Fault(reason, StandingRefusals.message) }
     }
 }
 
@@ -169,7 +167,6 @@ struct CompiledListenerSet: Sendable {
 
 /// What a Gateway's status has decided for the present spec.
 struct Precedent: Sendable, Equatable {
-    let refusals: StandingRefusals
     let tenure: Tenure
     /// Whether it is served or refused on the address of a host with a local pool. It then does not
     /// move to another.
@@ -178,7 +175,6 @@ struct Precedent: Sendable, Equatable {
     let worksOnHosts: Bool
 
     init(_ gateway: Object, on host: ListenerHost) {
-        refusals = StandingRefusals(gateway)
         tenure = Tenure(gateway)
         let status: JSON = gateway.status
         worksOnHosts = status.items("conditions").contains {
@@ -226,16 +222,14 @@ struct CompiledGateway: Sendable {
     init(_ object: Object, createRevision: Int64, precedent: Precedent) {
         seniority = Seniority(object, createRevision: createRevision)
         self.precedent = precedent
-        let standing: StandingRefusals = precedent.refusals
         let spec: JSON = object.spec
         reference = ObjectReference(object)
         owner = RouteOwner(object, usesNginxAnnotations: false)
         className = spec.text("gatewayClassName")
         listeners = spec.items("listeners").prefix(64).map {
-            CompiledListener($0, of: object, standing: standing.listeners)
+            CompiledListener($0, of: object)
         }
-        clientCertificate =
-            standing.coversCredentials ? nil : GatewayAPI.clientCertificate(of: object)
+        clientCertificate = GatewayAPI.clientCertificate(of: object)
         let frontend: JSON = spec.path("tls", "frontend") ?? [:]
         defaultCheck = ClientCheck(frontend["default"], in: object.namespace)
         let checks: [(Int, ClientCheck?)] = frontend.items("perPort").filter { $0["tls"] != nil }
@@ -250,14 +244,12 @@ struct CompiledGateway: Sendable {
             refusal = Fault("InvalidParameters", "there are no parameters for Gateways")
         } else if asksForName {
             refusal = Fault("UnsupportedAddress", "an address must be of type IPAddress")
-        } else if let reason = standing.gateway {
-            refusal = Fault(reason, StandingRefusals.message)
         } else if SourceRanges.restrict(gateway: object) {
             refusal = SourceRanges.refusal
         }
-        let takesSets: Bool = GatewayAPI.allowsSets(object) && !standing.ignoresSets
+        let takesSets: Bool = GatewayAPI.allowsSets(object)
         setNamespaces = takesSets ? spec.path("allowedListeners", "namespaces") : nil
-        ignored = (standing.ignoresSets ? ["spec.allowedListeners"] : []) + Self.ignored(in: spec)
+        ignored = Self.ignored(in: spec)
     }
 
     /// The fields of a Gateway's or a ListenerSet's spec that have no effect.

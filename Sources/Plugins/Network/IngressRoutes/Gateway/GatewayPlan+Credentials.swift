@@ -55,10 +55,6 @@ extension GatewayPlan {
         guard state.listener.mode?.needsCertificate == true,
             let check = gateway.clientCheck(onPort: state.listener.key.port)
         else { return }
-        guard !gateway.precedent.refusals.coversCredentials else {
-            state.clientFault = .unsupported(StandingRefusals.message)
-            return
-        }
         var bundles: [String] = []
         var isReading: Bool = false
         var faults: [Fault] = []

@@ -243,9 +243,6 @@ extension GatewayPlan {
     }
 
     func refusal(ofSet set: ObjectReference, by gateway: CompiledGateway) -> Fault? {
-        if gateway.precedent.refusals.ignoresSets {
-            return Fault("NotAllowed", StandingRefusals.message)
-        }
         guard gateway.takesSet(in: set.namespace, labels: namespaceLabels[set.namespace]) else {
             return Fault("NotAllowed", "the Gateway takes no ListenerSets from this namespace")
         }
@@ -270,7 +267,6 @@ extension GatewayPlan {
     /// With a stored pool every Gateway has its own addresses, but one that works on the hosts'
     /// stays there until a host announces its new one. With a local pool, it keeps what it has.
     private func hasOwnAddress(_ gateway: CompiledGateway) -> Bool {
-        if gateway.precedent.refusals.gateway != nil { return false }
         if !gateway.wishes.isEmpty { return true }
         let records: [ServiceAddress]? = pooled[gateway.service]
         if host.nodeName != nil, gateway.precedent.worksOnHosts,
@@ -285,7 +281,6 @@ extension GatewayPlan {
     /// only when it is new or changed.
     private func takesLocalAddress(_ gateway: CompiledGateway, _ claims: Claims) -> Bool {
         host.hasLocalPool && !gateway.precedent.staysOnHost
-            && gateway.precedent.refusals.gateway == nil
             && gateway.listeners.contains {
                 claims.conflict($0, of: gateway.reference, at: nil) != nil
             }
