@@ -149,21 +149,4 @@ import Tokens
         #expect(await stream.answer().body.isEmpty)
         receiver.cancelled()
     }
-
-    @Test func aPodGetsNoTokenWhileItsLifeIsUnknown() async {
-        var options = APIServer.Options()
-        options.extendsPodTokens = { () throws(APIError) in throw .serviceUnavailable("unread") }
-        let server = APIServer(store: cluster.store, cache: cluster.server.cache, options: options)
-        let head = HTTPRequestHead(
-            method: "POST", path: "/api/v1/namespaces/default/serviceaccounts/default/token",
-            headers: ["content-type": "application/json"], peer: TestCluster.admin)
-        let body: JSON = [
-            "spec": ["expirationSeconds": 3607, "boundObjectRef": ["kind": "Pod", "name": "a"]]
-        ]
-        let stream = TestStream()
-        let receiver = server.handler.handle(head, stream)
-        receiver.receive(ByteBuffer(bytes: body.bytes()))
-        receiver.receiveEnd()
-        #expect(await stream.answer().status == 503)
-    }
 }

@@ -11,15 +11,10 @@ import Views
 @Suite struct TopologyLabelTests {
     private static let zone = "topology.kubernetes.io/zone"
     private static let region = "topology.kubernetes.io/region"
-    private static let on = #"{"format": 1, "values": {"pod-topology-labels": "true"}}"#
 
-    private func prepare(_ fixture: Fixture, settings: String?) async throws {
+    private func prepare(_ fixture: Fixture) async throws {
         let labels = "\(Self.zone): cellar, \(Self.region): home, other: a"
         try await fixture.create(.node, "n", "metadata: {labels: {\(labels)}}")
-        guard let settings else { return }
-        let key = Bytes("/martlet/settings/hosts".utf8)
-        _ = try await fixture.store.commit(
-            CommitRequest(mutations: [.put(key: key, value: Bytes(settings.utf8), lease: 0)]))
     }
 
     private func pod(_ fixture: Fixture, _ name: String, node: String = "") async throws -> Object {
@@ -29,14 +24,10 @@ import Views
                 + " spec: {containers: [{name: c, image: i}], nodeName: '\(node)'}")
     }
 
-    @Test(arguments: [on, nil, #"{"format": 1, "values": {}}"#, "damaged"])
-    func everyWayOntoANodeFollowsTheSetting(settings: String?) async throws {
+    @Test func everyWayOntoANodeCopiesItsLabels() async throws {
         try await Fixture.run { fixture in
-            try await prepare(fixture, settings: settings)
-            let expected =
-                settings == Self.on
-                ? ["app": "a", Self.zone: "cellar", Self.region: "home"]
-                : ["app": "a", Self.zone: "own"]
+            try await prepare(fixture)
+            let expected = ["app": "a", Self.zone: "cellar", Self.region: "home"]
             let created = try await pod(fixture, "created", node: "n")
             #expect(CoreV1.Pod(created).metadata.labels == expected)
 
@@ -56,23 +47,22 @@ import Views
         }
     }
 
-    @Test(arguments: [on, nil])
-    func aBindingsLabelsFollowTheSetting(settings: String?) async throws {
+    @Test func aPodGetsItsBindingsLabels() async throws {
         try await Fixture.run { fixture in
-            try await prepare(fixture, settings: settings)
+            try await prepare(fixture)
             _ = try await pod(fixture, "p")
             let result = try await fixture.update(.pod, "p", .binding) {
                 $0.set("n", at: "spec", "nodeName")
                 $0.set("b", at: "metadata", "labels", "app")
             }
             let labels = CoreV1.Pod(try StoredValue(result.value).decode()).metadata.labels
-            #expect(labels["app"] == (settings == nil ? "a" : "b"))
+            #expect(labels["app"] == "b")
         }
     }
 
     @Test func aPodKeepsItsLabelsOnANodeThatIsMissingOrHasNoZone() async throws {
         try await Fixture.run { fixture in
-            try await prepare(fixture, settings: Self.on)
+            try await prepare(fixture)
             try await fixture.create(.node, "plain")
             for node in ["absent", "plain"] {
                 let created = try await pod(fixture, node, node: node)

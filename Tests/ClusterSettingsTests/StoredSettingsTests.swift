@@ -1,5 +1,6 @@
 import Basics
 import ClusterSettings
+import Foundation
 import Testing
 
 private let now: WallTime = WallTime(seconds: 1)
@@ -29,10 +30,20 @@ private func randomValues(_ random: inout SeededRandom) -> SettingValues {
     for setting: Setting in [.backupEvery, .historyRetention, .volumeTrashRetention] {
         values[setting] = ["", "0", "1h", "7d"].randomElement(using: &random)
     }
+    values[.backupKeep] = ["", "3", "30"].randomElement(using: &random)
+    if values.has(.backupRemote) { values[.backupRemote] = "s3:\(random.below(2))" }
     return values
 }
 
-private func texts(_ values: SettingValues) -> [String] { Setting.allCases.map(values.text) }
+private func decoded(_ text: String) throws -> StoredSettings {
+    try JSONDecoder().decode(StoredSettings.self, from: Data(text.utf8))
+}
+
+private func encoded(_ stored: StoredSettings) throws -> String {
+    let encoder = JSONEncoder()
+    encoder.outputFormatting = .sortedKeys
+    return String(decoding: try encoder.encode(stored), as: UTF8.self)
+}
 
 @Suite struct StoredSettingsTests {
     @Test func equalValuesHaveOneTextAndBadOnesAreRefused() throws {
@@ -50,11 +61,11 @@ private func texts(_ values: SettingValues) -> [String] { Setting.allCases.map(v
     @Test func aFlagWritesOnlyWhenItIsNewOrChanged() throws {
         var (stored, server) = (StoredSettings(), Server("a"))
         server.start([.backupKeep: "3"], in: &stored)
-        #expect(stored.values == [.backupKeep: "3"])
+        #expect(stored.values[.backupKeep] == "3")
         try stored.set([.backupKeep: "5"], by: "admin", at: now)
         server.start(in: &stored)
         server.start([.backupKeep: "3"], in: &stored)
-        #expect(stored.values == [.backupKeep: "5"])
+        #expect(stored.values[.backupKeep] == "5")
         #expect(server.flags.overruled(by: stored.values) == [.backupKeep])
         server.start([.backupKeep: "4"], in: &stored)
         #expect(stored.history.map { $0.after.text(.backupKeep) } == ["3", "5", "4"])
@@ -65,7 +76,7 @@ private func texts(_ values: SettingValues) -> [String] { Setting.allCases.map(v
         var (stored, server) = (StoredSettings(), Server("a"))
         server.start([setting: "1s"], in: &stored)
         server.start(in: &stored)
-        #expect(stored.values.isEmpty)
+        #expect(stored.values.settings.isEmpty)
         server.start([setting: "1s"], in: &stored)
         try stored.set([setting: "7d"], by: "admin", at: now)
         for _ in 1...2 { server.start(in: &stored) }
@@ -73,37 +84,72 @@ private func texts(_ values: SettingValues) -> [String] { Setting.allCases.map(v
     }
 
     @Test(arguments: 0..<50 as Range<UInt64>)
-    func anUpgradeChangesNoHostAndUndoBringsTheDifferencesBack(seed: UInt64) throws {
+    func serversThatDifferedLoseNoDestinationAndDeleteNothingEarlier(seed: UInt64) throws {
         var (stored, random) = (StoredSettings(), SeededRandom(seed: seed))
-        var former: [String: [String]] = [:]
-        for name in ["a", "b", "c"] {
-            let values = randomValues(&random)
+        let former = ["a", "b", "c"].map { (name: $0, values: randomValues(&random)) }
+        for (name, values) in former {
             var server = Server(name, upgradedWith: values)
-            for _ in 1...2 { server.start(values.filter(values.has), in: &stored) }
-            former[name] = texts(values)
-            for (name, kept) in former { #expect(texts(stored.values(on: name)) == kept) }
-            #expect(stored.values(on: StoredSettings.agents).trashSeconds == 86_400)
+            server.start(values.filter(values.has), in: &stored)
+            let once = stored
+            server.start(values.filter(values.has), in: &stored)
+            #expect(stored == once)
         }
-        let changes = randomValues(&random)
-        try stored.set(changes, by: "admin", at: now)
-        for name in former.keys {
-            let used = stored.values(on: name)
-            #expect(texts(used) == texts(used.overlaid(with: changes)))
+        let known = [stored.values] + stored.history.map(\.before)
+        for (name, values) in former {
+            #expect(stored.values(on: name) == stored.values)
+            guard values.has(.backupRemote) else { continue }
+            #expect(stored.values.has(.backupRemote) && stored.values.has(.backupRecipient))
+            #expect(known.contains { $0[.backupRemote] == values[.backupRemote] })
         }
-        try stored.undo(nil, by: "admin", at: now)
-        for (name, kept) in former { #expect(texts(stored.values(on: name)) == kept) }
+        let counts = former.compactMap { Int($0.values.text(.backupKeep)) }
+        #expect(Int(stored.values.text(.backupKeep)) ?? 10 >= counts.max() ?? 0)
     }
 
-    @Test(arguments: ["", "true"], ["", "true"])
-    func onlyTheFirstServerDecidesOnTheSwitchesOfANewCluster(first: String, later: String) {
-        var stored = StoredSettings()
-        for (name, text) in [("a", first), ("b", later)] {
-            var server = Server(name)
-            for setting in Setting.onInNewClusters { server.flags.inherited[setting] = text }
-            server.start(in: &stored)
-            #expect(Setting.onInNewClusters.allSatisfy { stored.values.text($0) == first })
+    @Test func aRecordWithOwnValuesIsConvertedOnce() throws {
+        var stored = try decoded(
+            """
+            {"format": 1, "servers": {}, "history": [],
+             "values": {"api-address": "192.0.2.9", "history-retention": "1h", "backup-keep": "3",
+                        "backup-remote": "s3:a", "backup-recipient": "age1"},
+             "own": {"(agents)": {"volume-trash-retention": "24h"},
+                     "b": {"backup-remote": "s3:b", "backup-keep": "", "api-address": ""},
+                     "c": {"backup-remote": "", "backup-recipient": ""}}}
+            """)
+        let replaced = stored.convert(at: now)
+        #expect(replaced.map(\.author) == ["the upgrade of b"] && replaced == stored.history)
+        #expect(stored.values.trashSeconds == 86_400 && stored.values[.backupKeep] == "10")
+        #expect(stored.values(on: "c") == stored.values && stored.values[.backupRemote] == "s3:a")
+        #expect(stored.values(on: "b") == stored.values.overlaid(with: [.apiAddress: ""]))
+        let once = stored
+        #expect(stored.convert(at: now).isEmpty && stored == once)
+        try stored.undo(nil, by: "admin", at: now)
+        #expect(stored.values[.backupRemote] == "s3:b")
+    }
+
+    /// A server of release 0.7 needs each of these fields, and rewrites any other copy for hosts.
+    @Test func theRecordSuitsThePreviousRelease() throws {
+        var (stored, server) = (StoredSettings(), Server("a"))
+        server.start([.backupKeep: "3"], in: &stored)
+        let record = try encoded(stored)
+        #expect(record.ranges(of: #""own":{}"#).count == 2)
+        for key in ["extend-pod-tokens", "constrained-impersonation"] {
+            #expect(record.contains(#""\#(key)":"true""#))
         }
-        #expect(stored.own.isEmpty && stored.history.isEmpty)
+        #expect(
+            try encoded(stored.forHosts)
+                == #"{"format":1,"history":[],"own":{},"servers":{"a":{"flags":{"backup-keep":"1"},"#
+                + #""id":"a"}},"values":{"pod-topology-labels":"true","#
+                + #""standard-kubelet-port":"true"}}"#)
+    }
+
+    @Test func aServerStaysWithoutTheAddressUntilThatChanges() throws {
+        var stored = StoredSettings()
+        try stored.set([.apiAddress: "192.0.2.9"], by: "admin", at: now)
+        var server = Server("b", upgradedWith: [:])
+        server.start([.backupKeep: "3"], in: &stored)
+        #expect(["a", "b"].map { stored.values(on: $0).has(.apiAddress) } == [true, false])
+        try stored.set([.apiAddress: "192.0.2.10"], by: "admin", at: now)
+        #expect(stored.values(on: "b")[.apiAddress] == "192.0.2.10")
     }
 
     @Test func aRemoteNeverLacksItsRecipient() throws {
@@ -114,8 +160,7 @@ private func texts(_ values: SettingValues) -> [String] { Setting.allCases.map(v
         for var server in [Server("a", upgradedWith: [:]), Server("b", upgradedWith: remote)] {
             server.start(in: &stored)
         }
-        try stored.set([.backupRemote: "s3:a"], by: "admin", at: now)
-        #expect(stored.values(on: "a") == remote)
+        #expect(stored.values.filter(\.isForBackups) == remote)
         #expect(throws: SettingError.self) {
             try stored.set([.backupRecipient: ""], by: "admin", at: now)
         }
@@ -137,7 +182,6 @@ private func texts(_ values: SettingValues) -> [String] { Setting.allCases.map(v
         var stored = StoredSettings()
         let open: SettingValues = [.apiAddress: "192.0.2.9", .historyRetention: "7d"]
         try stored.set(remote.overlaid(with: open), by: "admin", at: now)
-        stored.own["a"] = [.backupRemote: "s3:b"]
         #expect(stored.forHosts.values(on: "a") == open)
         #expect(stored.forCopy.values(on: "a") == [.historyRetention: "7d"])
         #expect(stored.forHosts.history.isEmpty && stored.forCopy.history.isEmpty)

@@ -44,9 +44,6 @@ struct ConvergenceTests {
         }
         #expect(outcomes == [.succeeded, .succeeded, .succeeded])
         for host in [new, store] {
-            let stored = host.directory.load()
-            let inherited = try #require(try stored.settingFlagsFile.get()).inherited
-            #expect(Setting.onInNewClusters.allSatisfy { inherited.has($0) })
             #expect(host.now.classes == ["standard"])
         }
     }

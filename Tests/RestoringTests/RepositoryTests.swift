@@ -108,13 +108,13 @@ struct RepositoryTests {
             try SettingsSeal(DataDirectory("\(shop.path)/\($0)"))
         }
         var stored = StoredSettings()
-        stored.own = ["s1": [.backupRemote: ":s3,key=needle:a"]]
         try stored.set(
             [
                 .backupRemote: ":s3,key=needle:b", .backupRecipient: "age1",
                 .backupRepository: "/needle", .backupPassword: "password:needle",
             ], by: "admin", at: WallTime(seconds: start))
-        stored.own = ["s2": [.backupRemote: ":s3,key=needle:c"]]
+        try stored.set(
+            [.backupRemote: ":s3,key=needle:c"], by: "admin", at: WallTime(seconds: start))
         let sealed = try seals[0].sealing(stored)
         for form in [sealed, stored.forCopy, stored.forHosts] {
             #expect(

@@ -53,14 +53,4 @@ struct SettingsAtStartTests {
             HostOptions(role: .server), from: started(options), forgetting: ["api-address"])
         #expect(try SettingsAtStart(forgotten, options).optionsWithoutRepeats.apiAddress == address)
     }
-
-    @Test func onlyANewClusterExtendsPodTokens() throws {
-        var old = StoredHost(empty: DataDirectory("/cluster"))
-        old.hasLayout = true
-        let found = try [nil, old].map {
-            try started(HostOptions(role: .server), from: $0).settingFlagsFile.get()?.inherited.has(
-                .extendPodTokens)
-        }
-        #expect(found == [true, false])
-    }
 }

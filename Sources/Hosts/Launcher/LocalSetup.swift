@@ -135,8 +135,7 @@ struct LocalSetup {
         }
         return try SettingsAtStart(
             hostFiles, clusterFlags, isRestored: isRestored,
-            forgetting: specification.local?.forgotten ?? [],
-            gainsKubernetes: specification.local?.gainsKubernetes == true
+            forgetting: specification.local?.forgotten ?? []
         ).localFiles
     }
 

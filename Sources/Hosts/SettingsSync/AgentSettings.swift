@@ -65,9 +65,14 @@ package struct AgentSettings: Sendable {
     }
 
     private func values(in stored: StoredSettings) throws -> SettingValues {
-        if host?.identity.role == .agent { return stored.values(on: StoredSettings.agents) }
-        // The server may not have written its flags yet.
         var stored = stored
-        return stored.take(try hostFiles.settingFlagsFile.get() ?? SettingFlags(), of: host)
+        if host?.identity.role == .agent {
+            // A server of release 0.7 may have written the record.
+            stored.convert(at: .now())
+        } else {
+            // The server may not have written its flags yet.
+            stored.take(try hostFiles.settingFlagsFile.get() ?? SettingFlags(), of: host)
+        }
+        return stored.values
     }
 }

@@ -11,7 +11,7 @@ package enum HostReleases {
 
     private static let annotation: String = "martlet.io/release"
     private static let witnessPrefix: Bytes = Bytes("/martlet/witnesses/".utf8)
-    static let unreported: String = "0.4 or earlier"
+    private static let unreported: String = "unknown"
 
     /// Stores the release of a witness, which has no Node. Runs until the task is cancelled.
     package static func report(witness name: String, in store: any Store) async {
@@ -53,7 +53,7 @@ package enum HostReleases {
     package static func release(of node: CoreV1.Node) -> String {
         let info = node.status.nodeInfo
         if info.containerRuntimeVersion.hasPrefix("simulated:") { return "simulated" }
-        if info.kubeletVersion.isEmpty { return "unknown" }
+        if info.kubeletVersion.isEmpty { return unreported }
         guard info.kubeletVersion.hasSuffix("+martlet") else {
             return "kubelet \(info.kubeletVersion.prefix(32))"
         }

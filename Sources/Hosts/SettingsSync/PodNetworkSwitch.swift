@@ -24,9 +24,9 @@ package enum PodNetworkSwitch {
         return all
     }
 
-    /// Throws unless every host can follow. `witnesses` has their releases by name.
+    /// Throws unless every host can follow.
     static func check(
-        _ value: String, on host: HostSettings?, nodes: [CoreV1.Node], witnesses: [String: String]
+        _ value: String, on host: HostSettings?, nodes: [CoreV1.Node]
     ) throws(CommandError) {
         guard let host else {
             throw CommandError("pod-network is for a cluster made with --cluster-init")
@@ -38,16 +38,11 @@ package enum PodNetworkSwitch {
             CommandError("pod-network \(mode): \(reason)")
         }
         if let obstacle = host.obstacle(to: mode, isDualStack: false) { throw refusal(obstacle) }
-        var outdated = witnesses.filter { $0.value == HostReleases.unreported }.keys.sorted()
-        var unable: [String] = []
-        for node in nodes where node.status.nodeInfo.kubeletVersion.hasSuffix("+martlet") {
-            let usable = node.metadata.annotations[annotation]?.split(separator: ",")
-            if usable == nil { outdated.append(node.metadata.name) }
-            if usable?.contains(value[...]) == false { unable.append(node.metadata.name) }
-        }
-        guard outdated.isEmpty else {
-            throw refusal("first upgrade or remove \(outdated.joined(separator: ", "))")
-        }
+        let unable: [String] = nodes.filter { node in
+            let usable = node.metadata.annotations[annotation]?.split(separator: ",") ?? []
+            return node.status.nodeInfo.kubeletVersion.hasSuffix("+martlet")
+                && !usable.contains(value[...])
+        }.map(\.metadata.name)
         guard !unable.isEmpty else { return }
         var needs =
             mode.isTunnel

@@ -8,7 +8,7 @@ import Host
 package import HostFiles
 import Kinds
 package import Logging
-package import Objects
+import Objects
 package import Pipeline
 import PluginParameters
 package import Store
@@ -59,28 +59,6 @@ package final class ServerSettings: Sendable {
     /// Without end while the setting is not known.
     package var historySeconds: UInt64 { current.withLock { $0 }?.historySeconds ?? .max }
 
-    /// False while the setting is not known.
-    package var allowsConstrainedImpersonation: Bool {
-        current.withLock { $0 }?.has(.constrainedImpersonation) ?? false
-    }
-
-    /// Reads the store before `begin`, because nodes ask for tokens as soon as the port is open.
-    /// If the store does not answer, this throws and the node asks again. Settings that cannot be
-    /// decoded must not keep all pods from starting, so then the shorter token is logged.
-    package func extendsPodTokens() async throws(APIError) -> Bool {
-        if let values = current.withLock({ $0 }) { return values.has(.extendPodTokens) }
-        do {
-            var stored: StoredSettings = try await settings.read()
-            return stored.take(flags, of: host).has(.extendPodTokens)
-        } catch {
-            let cause: String =
-                "extend-pod-tokens cannot be read: \(CommandError(wrapping: error).message)"
-            if error is StoreError { throw APIError.serviceUnavailable(cause) }
-            log.warning("a pod's token is valid for only an hour, because \(cause)")
-            return false
-        }
-    }
-
     /// Makes one attempt to get in step with the store, because a full disk must not hold up the
     /// start. Names each flag of this start that the cluster's setting overrules.
     package func begin(_ pipeline: WritePipeline) async {
@@ -117,6 +95,7 @@ package final class ServerSettings: Sendable {
     /// Returns what has failed. The flags hold on this server even while they cannot be written.
     private func synchronize(_ pipeline: WritePipeline) async -> String? {
         do {
+            var replaced: [StoredSettings.Change] = []
             try await settings.update(
                 apiPort: host?.apiPort, writePool: { try await Self.write($0, through: pipeline) },
                 { stored in
@@ -124,9 +103,14 @@ package final class ServerSettings: Sendable {
                     if !stored.values.has(.podNetwork) {
                         stored.values[.podNetwork] = host?.podNetwork.rawValue
                     }
-                    let values = stored.take(flags, of: host)
+                    replaced = stored.take(flags, of: host)
+                    let values: SettingValues = stored.values(on: StoredSettings.name(of: host))
                     current.withLock { $0 = values }
                 })
+            for text in replaced.map(\.replacementNote) {
+                log.warning(text)
+                link?.send(.notice("note: " + text))
+            }
             try await onThread { try self.saveCopy() }
             return nil
         } catch {

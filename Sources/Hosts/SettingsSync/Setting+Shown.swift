@@ -24,20 +24,13 @@ extension SettingValues {
     }
 }
 
-extension StoredSettings {
-    /// A line for each of these servers, or for `agents`, that does not use the cluster's values.
-    package func exceptions(among hosts: [String]) -> [String] {
-        hosts.compactMap { name in
-            guard isFollowed(by: name) || name == Self.agents else {
-                return "\(name) keeps its own settings until it is upgraded"
-            }
-            let own = differences(on: name)
-            guard !own.isEmpty else { return nil }
-            let items = own.settings.map {
-                "\($0.rawValue) \($0.shown(in: own)) (the cluster's is \($0.shown(in: values)))"
-            }
-            let subject = name == Self.agents ? "the agents differ" : "\(name) differs"
-            return "\(subject): \(items.joined(separator: ", "))"
+extension StoredSettings.Change {
+    /// For a change in which the cluster's values have replaced those of one server.
+    var replacementNote: String {
+        let items: [String] = after.settings.map {
+            "\($0.rawValue) \($0.shown(in: before)) with the cluster's \($0.shown(in: after))"
         }
+        return "\(author) has replaced its \(items.joined(separator: ", and "));"
+            + " this is change \(number) in the history of the settings"
     }
 }

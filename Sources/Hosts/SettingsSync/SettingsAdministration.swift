@@ -67,13 +67,12 @@ package final class SettingsAdministration: Sendable {
         try await HostReleases.ofWitnesses(in: settings.store)
     }
 
-    /// The names of the cluster's servers, and `StoredSettings.agents` if it has other nodes.
-    package func hosts() async throws -> [String] {
-        guard host != nil else { return [StoredSettings.localServer] }
-        let servers = try await ServerList(settings.store).all().map(\.name)
-        let nodes = try await settings.store.range(
-            RangeRequest(ResourceKind.node.prefix(), limit: 1))
-        return servers + (nodes.count > servers.count ? [StoredSettings.agents] : [])
+    /// A line for each server that stays without the API's address.
+    package func exceptions(in stored: StoredSettings) async throws -> [String] {
+        guard host != nil, stored.values.has(.apiAddress) else { return [] }
+        return try await ServerList(settings.store).all()
+            .filter { !stored.values(on: $0.name).has(.apiAddress) }
+            .map { "\($0.name) does not announce the api-address" }
     }
 
     /// Commits an edit if the values that it brings into force pass the checks of their flags.
@@ -88,8 +87,7 @@ package final class SettingsAdministration: Sendable {
             }
             if let value = new[.podNetwork] {
                 try PodNetworkSwitch.check(
-                    value, on: host, nodes: try await nodes(),
-                    witnesses: try await witnessReleases())
+                    value, on: host, nodes: try await nodes())
             }
             do {
                 try await check(new.filter(new.has))

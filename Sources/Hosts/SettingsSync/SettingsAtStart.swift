@@ -20,7 +20,7 @@ package struct SettingsAtStart {
     /// a restore has put its files there.
     package init(
         _ hostFiles: StoredHost, _ options: HostOptions, isRestored: Bool = false,
-        forgetting forgotten: [String] = [], gainsKubernetes: Bool = false
+        forgetting forgotten: [String] = []
     ) throws {
         (directory, self.options) = (hostFiles.directory, options)
         let host = try hostFiles.joined
@@ -43,10 +43,6 @@ package struct SettingsAtStart {
             // An earlier release kept no value for these flags, so they count as repeated.
             let former = known.overlaid(with: given.filter { $0.isRetention || $0 == .addressPool })
             for setting in Setting.allCases { flags.inherited[setting] = former.text(setting) }
-        }
-        if gainsKubernetes || saved == nil && host == nil && !hasServed && !isRestored && !isJoining
-        {
-            for setting in Setting.onInNewClusters { flags.inherited[setting] = "true" }
         }
         let changes = isRestored ? given : flags.changes(in: given, known: known)
         self.changes = changes
@@ -75,9 +71,6 @@ package struct SettingsAtStart {
         } else if isJoining, options.apiAddress == .some(nil) {
             // A server that joins without the address does not take it from the others.
             flags.inherited[.apiAddress] = ""
-        } else if isJoining, changes[.apiAddress] == nil {
-            // Servers of release 0.4 have not stored it.
-            flags.inherited[.apiAddress] = host.apiAddress?.description
         }
         try save(flags)
     }

@@ -46,7 +46,7 @@ struct SettingsStore: Sendable {
             try await edit(&new)
             if new.history != old.history, new.history.last?.after.has(.apiAddress) == true {
                 for server in try await ServerList(store).all() where server.port != apiPort {
-                    new.own[server.name, default: [:]][.apiAddress] = ""
+                    new.withholdAPIAddress(from: server.name)
                 }
             }
             let shared = try JoinCoding.encode(new.forHosts)

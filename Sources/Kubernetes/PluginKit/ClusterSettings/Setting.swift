@@ -19,15 +19,6 @@ package enum Setting: String, Sendable, CaseIterable {
     case historyRetention = "history-retention"
     case volumeTrashRetention = "volume-trash-retention"
     case podNetwork = "pod-network"
-    case extendPodTokens = "extend-pod-tokens"
-    case podTopologyLabels = "pod-topology-labels"
-    case standardKubeletPort = "standard-kubelet-port"
-    case constrainedImpersonation = "constrained-impersonation"
-
-    /// The switches that a new cluster begins with, and an upgrade leaves off. None has a flag.
-    package static let onInNewClusters: [Setting] = [
-        .extendPodTokens, .podTopologyLabels, .standardKubeletPort, .constrainedImpersonation,
-    ]
 
     package enum Syntax: Sendable {
         case duration, count, boolean, address, pool, podNetwork, repository, password
@@ -60,8 +51,6 @@ package enum Setting: String, Sendable, CaseIterable {
         case .historyRetention: (.duration, "24h")
         case .volumeTrashRetention: (.duration, "as history-retention")
         case .podNetwork: (.podNetwork, "vxlan")
-        case .extendPodTokens, .podTopologyLabels, .standardKubeletPort, .constrainedImpersonation:
-            (.boolean, "false")
         }
     }
 

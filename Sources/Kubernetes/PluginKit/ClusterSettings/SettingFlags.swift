@@ -12,8 +12,8 @@ package struct SettingFlags: Codable, Sendable, Equatable {
     private(set) var flags: [String: Flag] = [:]
     /// The keys of the flags that the latest start had.
     private var given: [String] = []
-    /// What the server did before it followed the cluster's settings. For the server that founds a
-    /// cluster, what a new cluster begins with.
+    /// What this host proposes while the cluster has no stored settings. It counts only at the
+    /// server's first write, and changes no setting that has a value.
     package var inherited: SettingValues = [:]
 
     package init() {}

@@ -19,6 +19,12 @@ package struct SettingValues: Codable, Sendable, Equatable, ExpressibleByDiction
         set { texts[setting.rawValue] = newValue }
     }
 
+    /// Also reaches the settings that this release does not know.
+    subscript(key key: String) -> String? {
+        get { texts[key] }
+        set { texts[key] = newValue }
+    }
+
     package var isEmpty: Bool { texts.isEmpty }
 
     /// Those that are named, in the order of their declaration.

@@ -1,22 +1,20 @@
 package import Basics
 
 extension StoredSettings {
-    /// Writes those of a server's flags that are not written yet. At the server's first call, what
-    /// it has inherited stays in force there, and changes no other host. A repeated call does
-    /// nothing.
+    /// Writes those of a server's flags that are not written yet, and at the server's first call
+    /// what it has inherited. A repeated call does nothing.
+    ///
+    /// - Returns: the changes in which the cluster's values have replaced those of one server.
+    @discardableResult
     package mutating func take(
         _ remembered: SettingFlags, of server: String, id: String, at time: WallTime
-    ) {
+    ) -> [Change] {
         let isNew = servers[server]?.id != id
         if isNew {
-            // Only the founder decides on these switches, and only once.
-            var inherited = remembered.inherited
-            if !servers.isEmpty {
-                for setting in Setting.onInNewClusters { inherited[setting] = nil }
-            }
             servers[server] = Server(id: id)
-            adopt(inherited, of: server)
+            adopt(remembered.inherited, of: server)
         }
+        let replaced: [Change] = convert(at: time)
         let author = "flags of \(server)"
         var changes: SettingValues = [:]
         for setting in Setting.allCases {
@@ -34,27 +32,20 @@ extension StoredSettings {
             }
         }
         write(changes, by: author, at: time)
+        return replaced
     }
 
-    /// The first value that is not a default becomes the cluster's, so it outlives its server.
+    /// The first value that is not a default becomes the cluster's. Others are left to `convert`.
     private mutating func adopt(_ inherited: SettingValues, of server: String) {
-        let agentsTrash = values(on: Self.agents).trashSeconds
         own[server] = nil
         for setting in inherited.settings where inherited[setting] != values.text(setting) {
-            // No server has ever had its own pool, pod network or repository.
-            let isShared = [.addressPool, .podNetwork].contains(setting) || setting.isForRepository
-            if values.has(setting) {
-                if !isShared { own[server, default: [:]][setting] = inherited[setting] }
-                continue
+            if !values.has(setting) {
+                values[setting] = inherited[setting]
+                guard setting == .apiAddress else { continue }
+                for other in servers.keys where other != server { withholdAPIAddress(from: other) }
+            } else if setting != .addressPool, setting != .podNetwork, !setting.isForRepository {
+                own[server, default: [:]][setting] = inherited[setting]
             }
-            values[setting] = inherited[setting]
-            for other in servers.keys where other != server && !isShared {
-                if own[other]?[setting] == nil { own[other, default: [:]][setting] = "" }
-            }
-        }
-        if values(on: Self.agents).trashSeconds != agentsTrash {
-            let kept = agentsTrash == .max ? "" : Setting.text(seconds: agentsTrash)
-            own[Self.agents] = [.volumeTrashRetention: kept]
         }
     }
 }

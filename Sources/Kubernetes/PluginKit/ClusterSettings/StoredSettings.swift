@@ -10,8 +10,8 @@ package struct StoredSettings: Codable, Sendable, Equatable {
         /// Both name the same settings.
         package let before: SettingValues
         package let after: SettingValues
-        /// The servers' own values that it ended.
-        package let own: [String: SettingValues]
+        /// Release 0.7 cannot decode a change without this field.
+        var own: [String: SettingValues] = [:]
     }
 
     struct Server: Codable, Sendable, Equatable {
@@ -25,14 +25,13 @@ package struct StoredSettings: Codable, Sendable, Equatable {
     /// Holds `forHosts`.
     package static let hostsKey: Bytes = Bytes("/martlet/settings/hosts".utf8)
     package static let formatVersion: Int64 = 1
-    /// Stands in `own` for all agents. No host can have this name.
-    package static let agents: String = "(agents)"
     private static let changesMax: Int = 100
 
     private var format: Int64 = StoredSettings.formatVersion
     package var values: SettingValues = [:]
-    /// By server, what it uses in the place of `values`.
-    package var own: [String: SettingValues] = [:]
+    /// The servers that stay without the API's address, each with an empty `api-address`. A record
+    /// of an earlier release may hold other values here, until `convert` has run.
+    var own: [String: SettingValues] = [:]
     var servers: [String: Server] = [:]
     /// Oldest first.
     package var history: [Change] = []
@@ -41,24 +40,23 @@ package struct StoredSettings: Codable, Sendable, Equatable {
 
     /// What holds on that server.
     package func values(on server: String) -> SettingValues {
-        values.overlaid(with: own[server] ?? [:])
+        own[server]?[.apiAddress] == "" ? values.overlaid(with: [.apiAddress: ""]) : values
     }
 
-    /// Where that server does not use the cluster's values.
-    package func differences(on server: String) -> SettingValues {
-        let used = values(on: server)
-        return used.filter { used.text($0) != values.text($0) }
+    /// Keeps a server from announcing the API's address, until that setting changes.
+    package mutating func withholdAPIAddress(from server: String) {
+        own[server, default: [:]][.apiAddress] = ""
     }
 
-    /// False for a server of release 0.4 or earlier.
+    /// Whether that server has written to these settings.
     package func isFollowed(by server: String) -> Bool { servers[server] != nil }
 
-    /// The part that every host may read: nothing about backups.
+    /// The part that every host may read: nothing about backups. Servers rewrite a copy that
+    /// differs from their own, so this must encode exactly as in the previous release.
     package var forHosts: StoredSettings {
-        let shared: [Setting] = [
-            .apiAddress, .podNetwork, .podTopologyLabels, .standardKubeletPort,
-        ]
-        return keeping { $0.isRetention || shared.contains($0) }
+        var part = keeping { $0.isRetention || $0 == .apiAddress || $0 == .podNetwork }
+        for key in Self.retiredSwitchesForHosts { part.values[key: key] = values[key: key] }
+        return part
     }
 
     /// For a copy of the cluster, which must not use the original's addresses or destinations.
@@ -121,16 +119,13 @@ package struct StoredSettings: Codable, Sendable, Equatable {
                 "\(setting.rawValue) has changed again since change \(change.number);"
                     + " undo the later change first, or set the value")
         }
-        let author = "\(author), undoing \(change.number)"
-        let earlier = history
-        try set(change.before, by: author, at: time)
-        own.merge(change.own) { $0.overlaid(with: $1) }
-        endUnmetOwnValues(after: change.before)
-        if history == earlier { record(change.after, change.before, [:], by: author, at: time) }
+        guard !change.after.settings.isEmpty else {
+            throw SettingError("change \(change.number) is of a setting that no longer exists")
+        }
+        try set(change.before, by: "\(author), undoing \(change.number)", at: time)
     }
 
     mutating func write(_ changes: SettingValues, by author: String, at time: WallTime) {
-        let old = self
         let changes = changes.filter { setting in
             values.text(setting) != changes[setting] || own.values.contains { $0[setting] != nil }
         }
@@ -139,35 +134,17 @@ package struct StoredSettings: Codable, Sendable, Equatable {
         for setting in changes.settings {
             before[setting] = values.text(setting)
             values[setting] = changes.has(setting) ? changes[setting] : nil
-            for server in old.own.keys { own[server]?[setting] = nil }
         }
-        endUnmetOwnValues(after: changes)
-        var ended: [String: SettingValues] = [:]
-        for (server, kept) in old.own where kept != own[server] {
-            ended[server] = kept.filter { own[server]?[$0] == nil }
-        }
-        record(before, changes, ended, by: author, at: time)
+        own = own.mapValues { $0.filter { changes[$0] == nil } }.filter { !$0.value.isEmpty }
+        record(before, changes, by: author, at: time)
     }
 
-    /// A server whose own values no longer fit the cluster's takes the cluster's pair.
-    private mutating func endUnmetOwnValues(after changes: SettingValues) {
-        for server in own.keys {
-            for (setting, prerequisite) in values(on: server).unmet
-            where changes[setting] != nil || changes[prerequisite] != nil {
-                own[server]?[setting] = nil
-                own[server]?[prerequisite] = nil
-            }
-        }
-        own = own.filter { !$0.value.isEmpty }
-    }
-
-    private mutating func record(
-        _ before: SettingValues, _ after: SettingValues, _ ended: [String: SettingValues],
-        by author: String, at time: WallTime
+    mutating func record(
+        _ before: SettingValues, _ after: SettingValues, by author: String, at time: WallTime
     ) {
         let change = Change(
             number: (history.last?.number ?? 0).saturatingAdd(1), time: time.seconds,
-            author: author, before: before, after: after, own: ended)
+            author: author, before: before, after: after)
         history = history.suffix(Self.changesMax - 1) + [change]
     }
 

@@ -48,7 +48,7 @@ extension ResourceService {
         pod.spec.nodeName = node
         pod.status.nominatedNodeName = ""
         pod.metadata.annotations.merge(binding.annotations) { _, new in new }
-        // Admission checks these, or takes them off again: see `PodTopologyLabels`.
+        // Admission checks these: see `PodTopologyLabels`.
         pod.metadata.labels.merge(binding.labels) { _, new in new }
         pod.raiseCondition("PodScheduled", now: .now())
         return pod.json

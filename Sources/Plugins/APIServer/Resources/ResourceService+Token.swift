@@ -14,7 +14,7 @@ extension ResourceService {
         let (body, warnings) = try await admittedBody(
             context, .token, apiVersion: "authentication.k8s.io/v1", kind: "TokenRequest")
         var request = AuthenticationV1.TokenRequest(body)
-        let isExtended: Bool = try await extends(request.spec)
+        let isExtended: Bool = extends(request.spec)
         request.json = try await access.tokens.request(
             request.json, namespace: context.namespace, name: context.info.name,
             by: context.identity.info, now: .now(), isExtended: isExtended)
@@ -23,11 +23,8 @@ extension ResourceService {
     }
 
     /// Another audience might not notice the end of the pod, so its token is never extended.
-    private func extends(_ spec: AuthenticationV1.TokenRequestSpec) async throws(APIError) -> Bool {
-        guard spec.expirationSeconds == Self.defaultPodTokenSeconds,
-            spec.boundObjectRef.kind == "Pod",
-            spec.audiences.allSatisfy({ $0 == TokenClaims.issuer })
-        else { return false }
-        return try await extendsPodTokens()
+    private func extends(_ spec: AuthenticationV1.TokenRequestSpec) -> Bool {
+        spec.expirationSeconds == Self.defaultPodTokenSeconds && spec.boundObjectRef.kind == "Pod"
+            && spec.audiences.allSatisfy { $0 == TokenClaims.issuer }
     }
 }

@@ -22,13 +22,11 @@ final class ResourceService: Sendable {
     let metrics: Metrics
     let tunnels: AgentTunnels
     let representations: RepresentationCache
-    let extendsPodTokens: @Sendable () async throws(APIError) -> Bool
 
     init(
         store: any Store, cache: ObjectCache, allocator: ServiceAllocator, pipeline: WritePipeline,
         access: AccessControl, dynamicAdmission: DynamicAdmission, metrics: Metrics,
-        tunnels: AgentTunnels, representations: RepresentationCache,
-        extendsPodTokens: @escaping @Sendable () async throws(APIError) -> Bool
+        tunnels: AgentTunnels, representations: RepresentationCache
     ) {
         self.store = store
         self.cache = cache
@@ -39,7 +37,6 @@ final class ResourceService: Sendable {
         self.metrics = metrics
         self.tunnels = tunnels
         self.representations = representations
-        self.extendsPodTokens = extendsPodTokens
     }
 
     /// Tries of a write that loses against other writers before the client is told.

@@ -34,10 +34,6 @@ public final class APIServer: Sendable {
         public var tunnels: AgentTunnels.Options = AgentTunnels.Options()
         /// Signs ServiceAccount tokens. All servers of a cluster need the same one.
         public var tokenKey: TokenKey = TokenKey()
-        /// Whether the token that every pod gets is valid for a year, and not only for an hour.
-        public var extendsPodTokens: @Sendable () async throws(APIError) -> Bool = { true }
-        /// Whether verbs such as `impersonate:user-info` count.
-        package var allowsConstrainedImpersonation: @Sendable () -> Bool = { false }
         public var authenticators: [AccessControl.Authenticator] = []
         /// Identity providers and webhooks.
         public var externalAccess: (any ExternalAccess)?
@@ -135,8 +131,7 @@ public final class APIServer: Sendable {
             pipeline: pipeline,
             access: access, dynamicAdmission: extensions,
             metrics: metrics,
-            tunnels: tunnels, representations: options.representations ?? RepresentationCache(),
-            extendsPodTokens: options.extendsPodTokens)
+            tunnels: tunnels, representations: options.representations ?? RepresentationCache())
         customKinds = CustomKindCatalog(cache: cache, backends: backends, log: options.log)
         health = HealthChecks(store: store)
         recentPast = RecentPast(store, now: options.historyClock)

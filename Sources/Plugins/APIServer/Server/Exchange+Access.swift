@@ -79,7 +79,7 @@ extension Exchange {
         -> ConstrainedImpersonation?
     {
         // These calls act on objects that their path does not name, so no constraint could hold.
-        guard server.options.allowsConstrainedImpersonation(), !info.isHistoryCall,
+        guard !info.isHistoryCall,
             info.path != AccessGrant.path
         else { return nil }
         var create: AccessRequest = action

@@ -165,10 +165,7 @@ extension BackupCommand {
             guard !nodes.isEmpty else { return }
             let cluster = try SettingsAdministration(place.directory.load())
             let stored = try blockOn { try await cluster.read() }
-            let others =
-                place.directory.isJoinedHost ? StoredSettings.agents : StoredSettings.localServer
-            let hosts = nodes.map { stored.isFollowed(by: $0) ? $0 : others }
-            guard hosts.contains(where: { stored.values(on: $0).trashSeconds == 0 }) else { return }
+            guard stored.values.trashSeconds == 0 else { return }
             say(
                 "warning: the trash keeps nothing, so no undo brings replaced data back; to keep"
                     + hinted(" it, first run `martlet config set volume-trash-retention 24h`"))

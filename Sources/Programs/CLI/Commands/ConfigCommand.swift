@@ -31,7 +31,7 @@ struct ConfigCommand: ParsableCommand {
             let directory = place.directory
             let cluster = try SettingsAdministration(directory.load())
             let stored = try await cluster.read()
-            var notes = stored.exceptions(among: try await cluster.hosts())
+            var notes = try await cluster.exceptions(in: stored)
             if chosen?.isForBackups != false, try !directory.load().hasBackupSchedule(),
                 !stored.values.settings.contains(where: \.isForBackups)
             {
@@ -134,7 +134,6 @@ extension ClusterFlags {
     /// Commits an edit, which is told its author, and prints what it has changed.
     fileprivate func change(_ edit: (inout StoredSettings, String) throws -> Void) async throws {
         let cluster = try SettingsAdministration(directory.load())
-        let hosts = try await cluster.hosts()
         let user = Kubeconfig.variable("SUDO_USER") ?? Kubeconfig.variable("USER")
         let author = "\(user?.prefix(64) ?? "uid \(getuid())") on \(hostName())"
         let (old, new) = try await cluster.change { try edit(&$0, author) }
@@ -146,7 +145,7 @@ extension ClusterFlags {
         } else {
             say("unchanged")
         }
-        note(new.exceptions(among: hosts))
+        note(try await cluster.exceptions(in: new))
     }
 }
 

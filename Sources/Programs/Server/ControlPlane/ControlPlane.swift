@@ -59,12 +59,6 @@ struct ControlPlane {
         options.planner = PlanProcess.planner(serviceRange: options.serviceRange, kubernetes)
         options.volumeBackups = volumeBackups
         options.tokenKey = try AccessKeys(directory: directory).tokenKey()
-        options.extendsPodTokens = { [settings] () async throws(APIError) -> Bool in
-            try await settings.extendsPodTokens()
-        }
-        options.allowsConstrainedImpersonation = { [settings] in
-            settings.allowsConstrainedImpersonation
-        }
         options.auditLog = try kubernetes.access.openAuditLog(log)
         let signIn: SignInService? = try kubernetes.access.openSignIn(log)
         options.externalAccess = signIn

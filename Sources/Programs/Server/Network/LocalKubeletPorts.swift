@@ -1,6 +1,4 @@
 import Basics
-import ClusterSettings
-import Credentials
 import Host
 import HostFiles
 import HostState
@@ -11,12 +9,10 @@ import ObjectCache
 import Objects
 import Reconciling
 import ServiceProxy
-import Store
 import Views
 
-/// Makes the nodes of a local cluster answer on port 10250, while `standard-kubelet-port` is set.
+/// Makes the nodes of a local cluster answer on port 10250.
 struct LocalKubeletPorts: Sendable {
-    private let isOn: Locked<Bool> = Locked(false)
     /// By node, the port that its agent listens on.
     private let ports: Locked<[String: Int64]> = Locked([:])
     private let wakeup: Wakeup = Wakeup()
@@ -33,15 +29,14 @@ struct LocalKubeletPorts: Sendable {
     }
 
     /// Keeps the rules until the task is cancelled, and then removes them.
-    func run(_ store: any Store, _ cache: ObjectCache) async {
+    func run(_ cache: ObjectCache) async {
         let table = NftTable(rules.table, kernel: process.kernel)
         await withDiscardingTaskGroup { tasks in
-            tasks.addTask { await followSetting(store) }
             tasks.addTask { await followNodes(cache) }
             await process.kernel.keep("the nodes' port 10250", watching: [.rules], wakeup: wakeup) {
                 pass in
                 let wanted: [String: Int64] = ports.withLock { $0 }
-                guard isOn.withLock({ $0 }), !wanted.isEmpty else {
+                guard !wanted.isEmpty else {
                     process.kubeletRedirects.set([:])
                     return try await table.remove()
                 }
@@ -52,20 +47,6 @@ struct LocalKubeletPorts: Sendable {
             }
         }
         do { try await table.remove() } catch { process.log.warning("\(error)") }
-    }
-
-    private func followSetting(_ store: any Store) async {
-        await store.follow(StoredSettings.hostsKey) { records in
-            do {
-                let stored: StoredSettings? = try records.first.map {
-                    try StoredSettings.decode($0.value, from: $0.key.readable)
-                }
-                isOn.withLock { $0 = stored?.values.has(.standardKubeletPort) == true }
-                wakeup.signal()
-            } catch {
-                process.log.warning("settings: \(error)")
-            }
-        }
     }
 
     private func followNodes(_ cache: ObjectCache) async {

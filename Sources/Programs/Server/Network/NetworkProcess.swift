@@ -123,7 +123,7 @@ package struct NetworkProcess: Sendable {
                 tasks.addTask { await ingress?.run { admit($0, network, candidacy, announcer) } }
                 if let ingress, let ways { tasks.addTask { await ways.run(ingress) } }
                 if !network.proxies.isEmpty, let ports = LocalKubeletPorts(self, settings) {
-                    tasks.addTask { await ports.run(remote, cache) }
+                    tasks.addTask { await ports.run(cache) }
                 }
                 tasks.addTask { await serveMetrics(settings, network, ingress?.recorder) }
                 tasks.addTask { await announcer?.run() }
