@@ -449,7 +449,7 @@ let tools: [Target] = [
         "tools/programs/store-load", "RemoteStore StoreJudgement ArgumentParser NIOCore NIOPosix"),
 ]
 
-/// The folders of `Tests`, without that suffix. Tests/EndToEnd drives the built programs instead.
+/// The test targets, without the suffix `Tests`. Tests/EndToEnd drives the built programs instead.
 let unitTests: [Target] = [
     tests("Addresses", "Addresses"),
     tests("APIServer", "APIServer SignIn TestSupport Crypto CryptoExtras Logging NIOCore NIOPosix"),
@@ -473,17 +473,17 @@ let unitTests: [Target] = [
     tests("EtcdAPI", "EtcdAPI PKI RemoteStore TestSupport Crypto CryptoExtras NIOCore NIOPosix"),
     tests("EtcdMember", "EtcdMember"),
     tests("EtcdMessages", "EtcdMessages Keyspace"),
-    tests("ExtremeValues", "AgentCore Controllers Scheduler TestSupport"),
+    tests("ExtremeValues", "AgentCore Controllers Scheduler TestSupport", in: "Plugins"),
     tests("Fairness", "Fairness"),
     tests("FieldManagement", "FieldManagement Kinds"),
-    tests("FuzzTargets", "FuzzTargets NetworkFuzzTargets ObjectFuzzTargets"),
+    tests("FuzzTargets", "FuzzTargets NetworkFuzzTargets ObjectFuzzTargets", in: "Fuzz"),
     tests("HTTP", "HTTP PKI TestSupport Logging NIOCore NIOPosix"),
     tests("Health", "Health TestSupport"),
     tests("History", "History"),
     tests("HostPlan", "HostPlan"),
     tests("HostState", "HostState TestSupport Logging"),
     tests("Host", "Host"),
-    tests("ImageImport", "PodRuntime"),
+    tests("ImageImport", "PodRuntime", in: "Plugins/NodeAgent"),
     tests("Ingress", "Ingress NIOCore NIOEmbedded NIOHTTP1 NIOPosix"),
     tests("Inspection", "Inspection TestSupport ArgumentParser"),
     tests("Isolation", "Isolation"),
@@ -516,8 +516,8 @@ let unitTests: [Target] = [
     tests("ServiceProxy", "ServiceProxy"),
     tests("SettingsSync", "SettingsSync"),
     tests("HostFiles", "HostFiles TestSupport"),
-    tests("Simulator", "Simulator"),
-    tests("StoreJudgement", "StoreJudgement"),
+    tests("Simulator", "Simulator", in: "Fuzz"),
+    tests("StoreJudgement", "StoreJudgement", in: "Fuzz"),
     tests("Streams", "PKI Streams NIOCore NIOPosix"),
     tests("TimeZones", "TimeZones"),
     tests("Watchdog", "Stalls"),
@@ -628,9 +628,19 @@ func program(_ path: String, _ imports: String, _ linking: [LinkerSetting] = [])
         linkerSettings: linking)
 }
 
-func tests(_ name: String, _ imports: String) -> Target {
-    .testTarget(
-        name: name + "Tests", dependencies: dependencies(imports), path: "Tests/\(name)Tests",
+/// The tests of Sources/Storage/Raft are in Tests/Storage/RaftTests. Those that are named after no
+/// module give their folder.
+@MainActor
+func tests(_ name: String, _ imports: String, in folder: String? = nil) -> Target {
+    let mirrored: String? = modules.first { $0.name == name }?.path.map {
+        words($0, separator: "/").dropFirst().dropLast().joined(separator: "/")
+    }
+    guard let folder: String = folder ?? mirrored else {
+        fatalError("there is no module \(name): give the folder of \(name)Tests")
+    }
+    return .testTarget(
+        name: name + "Tests", dependencies: dependencies(imports),
+        path: "Tests/\(folder)/\(name)Tests",
         exclude: name == "Objects" ? ["Golden"] : [], swiftSettings: settings(name + "Tests"),
         linkerSettings: [.unsafeFlags(["-use-ld=lld"])])
 }

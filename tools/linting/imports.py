@@ -13,6 +13,8 @@ LINKED = {"CBlockingCalls", "CJemalloc", "CRecorder"}
 
 def undeclared_imports(graph: Graph) -> Iterator[str]:
     for name, target in graph.items():
+        if not target.path.is_dir():
+            yield f"Package.swift: {name} has no folder {target.path}"
         sources = list(target.path.rglob("*.swift"))
         if not sources:
             continue

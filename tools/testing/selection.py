@@ -9,7 +9,7 @@ from linting.graph import Graph, Target, owner, reachable
 # What tests read or run that is in none of the modules that they import.
 INPUTS = {
     "Sources/Programs/martlet-shim": "NodeAgentTests",
-    "Tests/Stories": "RaftTests",
+    "Tests/Storage/Stories": "RaftTests",
     "docs/etcd-flags.md": "EtcdMemberTests",
     "fuzz/Corpus": "FuzzTargetsTests",
     "fuzz/FailCases": "FuzzTargetsTests",

@@ -127,7 +127,7 @@ class SelectionTests(unittest.TestCase):
 
     def test_changed_files(self):
         self.assertEqual(self.affected("README.md"), [])
-        self.assertEqual(self.affected("Tests/Stories/Raft/gone.txt"), ["RaftTests"])
+        self.assertEqual(self.affected("Tests/Storage/Stories/Raft/gone.txt"), ["RaftTests"])
         self.assertEqual(self.affected("Package.swift"), all_tests(self.graph))
         chosen = self.affected("Sources/Plugins/Controllers/Gone.swift")
         self.assertLess({"ControllersTests", "SandboxTests"}, set(chosen))
@@ -148,8 +148,8 @@ class SelectionTests(unittest.TestCase):
             self.assertEqual(done.out.split(), modules)
 
     def test_every_folder_of_tests_is_a_target(self):
-        self.assertEqual({path.name for path in ROOT.glob("Tests/*Tests")},
-                         set(all_tests(self.graph)))
+        self.assertEqual(set(pathlib.Path("Tests").rglob("*Tests")),
+                         {self.graph[name].path for name in all_tests(self.graph)})
 
     def test_pure_tests_build_no_tls(self):
         for name in "Raft Keyspace ReplicaCore Backup Objects Kinds CEL Rewinding".split():

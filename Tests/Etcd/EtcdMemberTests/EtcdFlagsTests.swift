@@ -278,7 +278,7 @@ import Testing
 
     @Test func thePageIsTheTable() throws {
         let root = URL(filePath: #filePath).deletingLastPathComponent()
-            .deletingLastPathComponent().deletingLastPathComponent()
+            .deletingLastPathComponent().deletingLastPathComponent().deletingLastPathComponent()
         let path = root.appending(path: "docs/etcd-flags.md")
         let page = try String(contentsOf: path, encoding: .utf8)
         #expect(

@@ -9,7 +9,7 @@ import Testing
     let root = "/tmp/martlet-embedded-sample-\(getpid())"
 
     init() throws {
-        let tests = #filePath.split(separator: "/", omittingEmptySubsequences: false).dropLast(2)
+        let tests = #filePath.split(separator: "/", omittingEmptySubsequences: false).dropLast(3)
         let archive = (tests + ["Releases/embedded-0.7.tar.xz"]).joined(separator: "/")
         try Files.makeDirectories(root)
         try HostProgram.output("tar", ["--no-same-owner", "-xf", archive, "-C", root])

@@ -7,7 +7,7 @@ import Objects
 enum Samples {
     /// The project's manifests, which include every stored kind.
     static let manifests: [Object] = {
-        let root = #filePath.split(separator: "/", omittingEmptySubsequences: false).dropLast(3)
+        let root = #filePath.split(separator: "/", omittingEmptySubsequences: false).dropLast(4)
         let folder = (root + ["tools/comparisons/manifests"]).joined(separator: "/")
         do {
             return try Files.entries(folder).flatMap {

@@ -1,7 +1,7 @@
 import Glibc
 import Testing
 
-/// Replays the protocol stories of `Tests/Stories/Raft`.
+/// Replays the protocol stories of `Tests/Storage/Stories/Raft`.
 @Suite struct ScriptTests {
     static let names = [
         "async_append_aba", "async_storage_writes", "change_add_double", "change_add_single",
