@@ -14,7 +14,7 @@ STYLE = """\
     node [fontname="Helvetica", fontsize=12, shape=box, style="rounded,filled", color="#4051b5"]
     edge [color="#555555"]"""
 # The folders that hold modules from both below and above the plugins.
-DIVIDED = ("Backups", "Hosts", "Libraries", "Programs")
+DIVIDED = ("Hosts", "Libraries", "Programs")
 
 Edge = tuple[str, str]
 

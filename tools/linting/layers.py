@@ -18,8 +18,8 @@ PURE_MODULE = re.compile(r'//.*\bpure\b.*\n(?: *//.*\n)* *module\(\s*"(?:\w+/)*(
 IO_MODULES = frozenset("""
     Dispatch Foundation FoundationEssentials Glibc Logging NIOCore NIOPosix NIOSSL NIOTLS
     Subprocess SystemPackage CLMDB CMartlet CNode Credentials Disks Host HTTP KernelRoutes
-    KernelState Keyspace KubernetesClient LMDB LocalStore RemoteStore Replica Stalls Streams
-    Supervisor
+    KernelState Keyspace KubernetesClient LMDB LocalStore MemberFiles Processes RemoteStore Replica
+    Stalls Streams Supervisor
     """.split())
 # What a pure module may take from those by name, because it works in memory alone.
 VALUES = frozenset("""
@@ -32,8 +32,45 @@ VALUES = frozenset("""
     NIOSSL.TLSConfiguration NIOSSL._SubjectAlternativeName
     """.split())
 
-WITHOUT_PLUGINS = ("Credentials", "EtcdMember", "Inspection", "martlet-dump")
-NOT_FOR_BACKUPS = ("APIServer", "CRI", "Ingress", "ServiceProxy")
+STORE = ("Support", "Storage", "Etcd")
+# The folders of Sources, and those whose modules each may import. No folder up to Kubernetes
+# names a higher one, so their modules cannot reach one indirectly either.
+FOLDERS = {
+    "Support": ("Support",),
+    "Storage": STORE,
+    "Etcd": STORE,
+    "Kubernetes": (*STORE, "Kubernetes"),
+    "Plugins": (*STORE, "Kubernetes", "Plugins"),
+    "Libraries": (*STORE, "Kubernetes", "Plugins", "Libraries"),
+    "Hosts": (*STORE, "Kubernetes", "Plugins", "Hosts"),
+    "Programs": (*STORE, "Kubernetes", "Plugins", "Libraries", "Hosts", "Programs"),
+}
+# A plugin shares state with others only through the store. This is the code that it may share.
+SHARED_CODE = {
+    # It serves the routes of undo and `why`.
+    "APIServer": "Diagnosis History Rewinding",
+    # A restore writes objects as undo does, places volumes, and keeps addresses.
+    "Backups": "Addresses AgentCore History PodRuntime Resources Rewinding Scheduler Volumes",
+    "Ingress": "IngressRoutes",
+    "NodeAgent": "KernelState",
+    # It runs the others on a copy of the cluster.
+    "Plan": "APIServer AgentCore Controllers Diagnosis History Resources Rewinding Scheduler"
+            " ServiceProxy",
+    "ServiceProxy": "KernelState",
+    "Undo": "Diagnosis",
+}
+# What a module or a plugin must not depend on, not even indirectly.
+OUT_OF_REACH = {
+    "ReplicaCore": ("Sources/Storage/KeyspaceInspection",),
+    # DNS only reads objects.
+    "ClusterDNS": ("Sources/Kubernetes/Pipeline", "Sources/Kubernetes/PluginKit/Reconciling"),
+    "Backups": ("Sources/Plugins/APIServer", "Sources/Plugins/NodeAgent/CRI",
+                "Sources/Plugins/Network/Ingress", "Sources/Plugins/Network/ServiceProxy"),
+    **dict.fromkeys(("Credentials", "HostFiles", "MartletPlugin", "MartletStore"),
+                    ("Sources/Plugins",)),
+}
+# All that `martlet dump` may reach of the plugins: the format of backups, and undo's pure core.
+FOR_INSPECTION = ("BackupFiles", "Catalogue", "Rewinding")
 
 
 def folder(module: Target) -> str:
@@ -41,30 +78,44 @@ def folder(module: Target) -> str:
 
 
 def plugin(module: Target) -> str | None:
-    return module.path.parts[2] if module.path.parts[:2] == ("Sources", "Plugins") else None
+    """Each folder of Plugins is one plugin, except Network, which holds several."""
+    if module.path.parts[:2] != ("Sources", "Plugins"):
+        return None
+    return module.name if module.path.parts[2] == "Network" else module.path.parts[2]
 
 
 def is_engine(module: Target) -> bool:
     """What only a process with a replica needs. All else works through the Store protocol."""
-    return module.name == "EtcdAPI" or (
-        folder(module) == "Storage" and module.name not in ("Store", "RemoteStore"))
+    return folder(module) in ("Storage", "Etcd") and module.name not in (
+        "EtcdMessages", "RemoteStore", "Store")
 
 
 def may_use_engine(module: Target) -> bool:
-    # The dashboard lists the replica's backups.
-    return (is_engine(module) or folder(module) in ("Backups", "Hosts", "Programs")
+    # The dashboard lists the replica's backups, and the sandbox has a keyspace of its own.
+    return (is_engine(module) or folder(module) in ("Hosts", "Programs")
+            or plugin(module) == "Backups"
             or module.name in ("Dashboard", "MartletStore", "Sandbox"))
+
+
+def is_in_allowed_folder(module: Target, imported: Target) -> bool:
+    # A backup holds a host's files. Maintenance examines a host with the server's own checks.
+    return (folder(imported) in FOLDERS.get(folder(module), ())
+            or (plugin(module), folder(imported)) == ("Backups", "Hosts")
+            or (module.name, imported.name) == ("Maintenance", "Server"))
 
 
 def objection(module: Target, imported: Target) -> str | None:
     if imported.rank >= module.rank:
         return "which is not in a lower layer: Package.swift lists it later"
+    if not is_in_allowed_folder(module, imported):
+        return f"but {folder(module)} may import nothing of {folder(imported)}"
     if is_engine(imported) and not may_use_engine(module):
         return "which is part of the storage engine"
-    # KernelState lies below the plugins that write to the kernel, and may import none of them.
-    if plugin(module) and plugin(imported) not in (None, "KernelState", plugin(module)):
+    own = plugin(module)
+    if (own and plugin(imported) not in (None, own)
+            and imported.name not in SHARED_CODE.get(own, "").split()):
         return "which is part of another plugin"
-    if plugin(imported) and module.name in ("HostFiles", "MartletPlugin", "MartletStore"):
+    if plugin(imported) and "Sources/Plugins" in OUT_OF_REACH.get(module.name, ()):
         return "a plugin; what they may share is in PluginParameters"
     return None
 
@@ -85,11 +136,12 @@ def layer_violations(source: Path, graph: Graph) -> Iterator[str]:
 
 def is_out_of_reach(module: Target, other: Target) -> bool:
     """Whether the module must not depend on the other one, not even indirectly."""
-    if module.name in WITHOUT_PLUGINS:
-        return plugin(other) is not None
-    if module.path.parts[:2] == ("Sources", "Backups"):
-        return other.name in NOT_FOR_BACKUPS
-    return module.name == "ReplicaCore" and other.name == "KeyspaceInspection"
+    if module.path.parts[0] == "Sources" and folder(module) in (*STORE, "Kubernetes"):
+        if folder(other) not in FOLDERS[folder(module)]:
+            return True
+    if module.name in ("Inspection", "martlet-dump"):
+        return plugin(other) is not None and other.name not in FOR_INSPECTION
+    return any(map(other.path.is_relative_to, OUT_OF_REACH.get(plugin(module) or module.name, ())))
 
 
 def forbidden_dependencies(graph: Graph) -> Iterator[str]:

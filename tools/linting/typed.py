@@ -9,8 +9,8 @@ GUARDED = tuple(f"Sources/{folder}/{name}" for folder, names in {
     "Kubernetes/Access": "Identity/ NodeGate/ RBAC/ SignIn/AccessWebhook SignIn/TokenWebhook"
                          " Tokens/",
     "Kubernetes/Model": "Kinds/Resource/DeviceClaims PodRules/",
-    "Kubernetes/Pipeline": "Admission/ DynamicAdmission/ History/Undo/ Pipeline/ Rewinding/",
-    "Plugins": "Controllers/",
+    "Kubernetes/Pipeline": "Admission/ DynamicAdmission/ Pipeline/",
+    "Plugins": "Controllers/ Undo/History/Undo/ Undo/Rewinding/",
     "Plugins/APIServer": "Extensions/ResourceService+Admission Resources/Eviction"
                          " Resources/ResourceService+Eviction Resources/WritePipeline+Eviction"
                          " Server/APIServer+Access",
@@ -19,8 +19,9 @@ GUARDED = tuple(f"Sources/{folder}/{name}" for folder, names in {
                          " Resources/Eviction/ Volumes/",
     "Plugins/Scheduler": "Plugins/DefaultPreemption Plugins/PodDevices",
     "Hosts": "Maintenance/Reset ManifestFolder/",
-    "Backups": "Destinations/Files/ClaimInventory Restoring/Clusters/ClusterFork Restoring/Moves/"
-               " Restoring/Parts/PartObjects VolumeCopies/LocalVolume VolumeCopies/MirrorLink",
+    "Plugins/Backups": "Destinations/Files/ClaimInventory Restoring/Clusters/ClusterFork"
+                       " Restoring/Moves/ Restoring/Parts/PartObjects VolumeCopies/LocalVolume"
+                       " VolumeCopies/MirrorLink",
 }.items() for name in names.split())
 # Files and folders among those that are left out, by name.
 SKIPPED = {

@@ -9,6 +9,9 @@ import unittest
 
 from cluster import ROOT, run
 
+sys.path.append(str(ROOT / "tools"))
+from linting import layers, settings, typed
+
 FAULTS = [
     ("tools/unused.py", "import os\n", "F401"),
     ("Tests/test_unused.py", "import os\n", "F401"),
@@ -18,6 +21,10 @@ FAULTS = [
     ("tools/new/New.swift", "let  x = 1\n", "Spacing"),
     ("Sources/Plugins/Network/Ingress/New.swift", "public import Scheduler\n", "of another plugin"),
     ("Sources/Storage/Store/New.swift", "import Objects\n", "not in a lower layer"),
+    ("Sources/Etcd/EtcdMember/New.swift", "import Objects\n", "EtcdMember imports Objects"),
+    ("Sources/Plugins/Dashboard/New.swift", "import Diagnosis\n", "part of another plugin"),
+    ("Sources/Plugins/Network/Ingress/New.swift", "import ClusterDNS\n", "of another plugin"),
+    ("Sources/Hosts/Supervisor/New.swift", "import MartletStore\n", "nothing of Libraries"),
     ("Sources/Plugins/Unknown/New.swift", "import Basics\n", "Unknown is not listed"),
     ("Sources/Support/Scheduler/New.swift", "import Basics\n", "Support/Scheduler is not listed"),
     ("Sources/Plugins/Network/ClusterDNS/New.swift", "import Keyspace\n", "the storage engine"),
@@ -114,6 +121,11 @@ class CheckTests(unittest.TestCase):
             manifest = self.write("Package.swift", MANIFEST % (low, high))
             self.assertIn(message, self.lint(manifest).out)
 
+    def test_a_target_needs_its_folder(self):
+        self.write("High/High.swift", "import Low\n")
+        manifest = self.write("Package.swift", MANIFEST % ("", '"Low"'))
+        self.assertIn("Low has no folder Low", self.lint(manifest).out)
+
     def changed_manifest(self, module, addition):
         """What the check says once this module of the real manifest also imports another."""
         text, count = re.subn(rf'(/{module}",\s*")', rf"\1{addition} ",
@@ -121,9 +133,11 @@ class CheckTests(unittest.TestCase):
         self.assertEqual(count, 1)
         return self.lint(self.write("Package.swift", text)).out
 
-    def test_the_store_and_backups_do_not_depend_on_plugins_indirectly(self):
+    def test_a_module_does_not_reach_indirectly_what_it_must_do_without(self):
         for module, addition, message in [
-                ("Housekeeping", "Scheduler", "EtcdMember must not depend on Scheduler, but does"),
+                ("MemberFiles", "Views", "EtcdMember must not depend on Views, but does"),
+                ("Processes", "Store", "Processes must not depend on Store"),
+                ("NetworkBudget", "Admission", "ClusterDNS must not depend on Admission"),
                 ("BackupFiles", "Scheduler", "martlet-dump must not depend on Scheduler"),
                 ("HostFiles", "Addresses", "Credentials must not depend on Addresses"),
                 ("VolumeCopies", "Joining", "Restoring must not depend on CRI, ServiceProxy"),
@@ -131,6 +145,14 @@ class CheckTests(unittest.TestCase):
                 ("ReplicaCore", "KeyspaceInspection", "ReplicaCore must not depend on Keyspace")]:
             with self.subTest(module=module, addition=addition):
                 self.assertIn(message, self.changed_manifest(module, addition))
+
+    def test_every_path_that_a_rule_names_exists(self):
+        files = [str(path.relative_to(ROOT)) for path in ROOT.glob("Sources/**/*.swift")]
+        named = [*typed.GUARDED, *settings.EDGES, *settings.CHECKED,
+                 *(path for paths in layers.OUT_OF_REACH.values() for path in paths),
+                 *re.findall(r"Sources/[\w/]+", (ROOT / "tools/lint").read_text())]
+        self.assertEqual([start for start in named
+                          if not any(file.startswith(start) for file in files)], [])
 
     def test_a_pure_module_may_import_a_value_by_name(self):
         source = self.write("Sources/Plugins/Network/IngressRoutes/New.swift",
