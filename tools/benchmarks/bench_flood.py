@@ -13,8 +13,8 @@ ROOT = pathlib.Path(__file__).resolve().parents[2]
 sys.path.insert(0, str(ROOT / "Tests" / "Harness"))
 import bench_histogram  # noqa: E402
 from bench_store import KV, everything, fill, private_mb, say, verdict  # noqa: E402
+from members import Members, get  # noqa: E402
 from prometheus import Metrics  # noqa: E402
-from test_etcd_flags import EtcdFlagsTests, Members  # noqa: E402
 from wire import DATA, Broken, Connection, field, fields, put  # noqa: E402
 
 LEASE = "/etcdserverpb.Lease/"
@@ -214,7 +214,7 @@ def run(arguments):
 
 
 def scrape(members, number):
-    return Metrics(EtcdFlagsTests.get(members.metrics_port(number), "/metrics")[1])
+    return Metrics(get(members.metrics_port(number), "/metrics")[1])
 
 
 def heartbeat_delays(before, after):

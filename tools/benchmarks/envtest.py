@@ -5,7 +5,7 @@ import contextlib
 import statistics
 import subprocess
 
-from test_envtest import Environment
+from envtest_processes import Environment
 
 
 class Timed(Environment):

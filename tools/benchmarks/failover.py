@@ -13,8 +13,8 @@ import subprocess
 import time
 
 from cluster import MARTLET, wait_for
+from members import Members, get
 from prometheus import Metrics
-from test_etcd_flags import EtcdFlagsTests, Members
 
 NUMBERS = (1, 2, 3)
 LOAD = os.path.join(os.path.dirname(MARTLET), "store-bench")
@@ -28,7 +28,7 @@ def header(members: Members, number: int) -> dict[str, int]:
 
 
 def metric(members: Members, number: int, name: str) -> float:
-    page = EtcdFlagsTests.get(members.metrics_port(number), "/metrics")[1]
+    page = get(members.metrics_port(number), "/metrics")[1]
     return float(Metrics(page).value(name))
 
 

@@ -23,7 +23,7 @@ from real_results import read_results
 MOST_OTHER_CORES = 0.1
 # The average of a long part would hide a burst.
 MOST_OTHER_SECONDS = 15
-MEASURED = ["Sources", "Package.swift", "tools", "Tests/EndToEnd", "Tests/Harness"]
+MEASURED = ["Sources", "Package.swift", "tools", "Tests/Harness"]
 RESULTS = ROOT / ".build/headline"
 CLIENTS = "source tools/clients; need wrk dnsperf bind9-dnsutils nghttp2-client gnuplot-nox"
 

@@ -21,7 +21,7 @@ import subprocess
 import time
 
 from cluster import ETCDCTL, run, wait_for
-from test_etcd_flags import Members
+from members import Members
 
 GOAL_SECONDS = 2
 GOAL_COPIES = 3

@@ -12,11 +12,10 @@ import time
 from collections.abc import Iterator
 from typing import Any
 
+from claims import CLAIM, DATABASE, POSTGRES, create, user
 from cluster import MARTLET, Cluster, run, wait_for
 from pods import IDLE, resource
 from repository import at_rest, health, listed
-from test_host_runbooks import CLAIM
-from test_restore_part import DATABASE, POSTGRES, create, user
 
 
 class Subject:

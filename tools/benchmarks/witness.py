@@ -10,7 +10,7 @@ import time
 
 from cluster import wait_for
 from hosts import Lan
-from test_etcd_flags import Members
+from members import Members
 
 GOAL_MEGABYTES = 15
 

@@ -12,11 +12,12 @@ import subprocess
 import tempfile
 import unittest
 
+from claims import CLAIM
 from cluster import MARTLET, RELEASES, Cluster, run, wait_for
 from hosts import Lan
 from images import BUSYBOX, require_containerd
 from network import require_isolated_root
-from test_host_runbooks import CLAIM, PREVIOUS, WRITER
+from test_host_runbooks import PREVIOUS, WRITER
 from test_join import PROCESS
 
 ROUNDS = 20 if os.environ.get("MARTLET_TEST_LONG") else 2

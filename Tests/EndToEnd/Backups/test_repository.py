@@ -11,14 +11,14 @@ import tempfile
 import time
 import unittest
 
+from claims import CLAIM, create, user, workload
 from cluster import MARTLET, Cluster, run, wait_for
 from hosts import Lan
 from network import require_isolated_root
 from pods import container, mount, resource
 from repository import at_rest, back_up, health, listed
-from test_host_runbooks import CLAIM
 from test_join import PROCESS, long
-from test_restore_part import PATIENCE, create, user, workload
+from test_restore_part import PATIENCE
 
 PASSWORD = "plum-and-pear"
 QUIET = "--disable", "proxy,dns,ingress"

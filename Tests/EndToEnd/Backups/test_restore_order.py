@@ -8,12 +8,11 @@ import shutil
 import tempfile
 import unittest
 
+from claims import CLAIM, create, template, user, workload
 from cluster import MARTLET, Cluster, run, wait_for
 from network import require_isolated_root
 from pods import resource
-from test_host_runbooks import CLAIM
 from test_join import PROCESS
-from test_restore_part import create, template, user, workload
 
 FLAGS = ["--disable", "proxy,dns,ingress"]
 # It puts off its end while its volume has the file `linger`.

@@ -1,7 +1,6 @@
 """A claim or a namespace comes back into a running cluster: docs/reference/partial-restores.md."""
 
 import contextlib
-import json
 import os
 import pathlib
 import re
@@ -10,12 +9,12 @@ import subprocess
 import tempfile
 import unittest
 
+from claims import CLAIM, DATABASE, POSTGRES, create, template, user, workload
 from cluster import MARTLET, RELEASES, Cluster, run, wait_for
 from hosts import Lan
 from network import require_isolated_root
-from pods import IDLE, container, mount, resource
+from pods import resource
 from repository import MOTO, S3, S3_KEYS, back_up, s3_server
-from test_host_runbooks import CLAIM
 from test_join import PROCESS
 from test_store_pages import blocks
 
@@ -24,31 +23,6 @@ EXTRA_SECONDS = 600
 PATIENCE = 300
 GUIDE = blocks("docs/reference/partial-restores.md")
 REPOSITORY_GUIDE = blocks("docs/reference/backups.md")
-POSTGRES = max(pathlib.Path("/usr/lib/postgresql").glob("*/bin/postgres"), default=None)
-DATABASE = ("[ -e /data/pg ] || initdb -NU shop --wal-segsize=1 /data/pg;"
-            " exec postgres -D /data/pg -k '' -h 127.0.0.1 -c dynamic_shared_memory_type=mmap")
-
-
-def template(script, **spec):
-    return {"terminationGracePeriodSeconds": 5, **spec,
-            "containers": [container(script, volumeMounts=[mount("data", "/data")])]}
-
-
-def user(claim, script=IDLE, **spec):
-    return template(script, volumes=[
-        {"name": "data", "persistentVolumeClaim": {"claimName": claim}}], **spec)
-
-
-def workload(kind, name, pod, **spec):
-    return resource(kind, name, apiVersion="apps/v1", spec={
-        "selector": {"matchLabels": {"app": name}}, **spec,
-        "template": {"metadata": {"labels": {"app": name}}, "spec": pod}})
-
-
-def create(cluster, namespace, *objects):
-    wait_for("the account", lambda: cluster.kubectl("-n", namespace, "get", "sa", "default"))
-    cluster.kubectl("-n", namespace, "create", "--validate=false", "-f", "-",
-                    input=json.dumps({"apiVersion": "v1", "kind": "List", "items": objects}))
 
 
 @unittest.skipUnless(POSTGRES and MOTO, "needs Debian's postgresql and an S3 server")

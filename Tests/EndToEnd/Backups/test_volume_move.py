@@ -10,13 +10,12 @@ import subprocess
 import tempfile
 import unittest
 
+from claims import CLAIM, create, workload
 from cluster import MARTLET, Cluster, run, wait_for
 from network import require_isolated_root
 from pods import IDLE, container, mount, resource
-from test_host_runbooks import CLAIM
 from test_join import PROCESS
 from test_store_pages import blocks
-from test_restore_part import create, workload
 
 # Each row goes to the volume and then to a folder of the host. While the file `linger` is there,
 # a pod that is told to stop goes on writing.

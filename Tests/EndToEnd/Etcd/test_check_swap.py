@@ -6,13 +6,12 @@ import socket
 import subprocess
 import unittest
 
-import test_etcd_flags
 from certificates import Maker
 from cluster import MARTLET, free_ports, run, wait_for
 from etcd import Etcd
+from members import Members, get
 from test_swap_etcd import contents, stop_all
 
-get = test_etcd_flags.EtcdFlagsTests.get
 
 
 class CheckSwap(unittest.TestCase):
@@ -121,7 +120,7 @@ class CheckSwap(unittest.TestCase):
             wait_for(page, lambda at=page: get(metrics, at)[0] == 200)
 
     def test_more_listeners(self):
-        members = test_etcd_flags.Members()
+        members = Members()
         self.addCleanup(members.close)
         members.start(1, [
             *members.place(1), f"--listen-peer-urls={members.peer(1)},{members.peer(2)}",

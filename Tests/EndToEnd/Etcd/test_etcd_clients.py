@@ -9,7 +9,7 @@ import tempfile
 import unittest
 
 from cluster import CLIENTS, ETCDCTL, Cluster, free_ports, run, wait_for
-from test_etcd_flags import Members
+from members import Members
 
 PYTHON = os.environ.get("MARTLET_TEST_PYTHON", "python3")
 ETCD_FOLDER = os.environ.get("MARTLET_TEST_ETCD_FOLDER")

@@ -13,7 +13,7 @@ import unittest
 
 from cluster import KUBECTL, MARTLET, free_ports, run, wait_for
 from etcd import DEBIAN, WHEEL, Etcd
-from test_etcd_flags import Members
+from members import Members
 from test_move_from_kubernetes import APISERVER, DEFINITION, OBJECTS
 
 

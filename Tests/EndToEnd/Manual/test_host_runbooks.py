@@ -10,6 +10,7 @@ import threading
 import unittest
 from unittest import mock
 
+from claims import CLAIM
 from cluster import MARTLET, Cluster, run, wait_for
 from hosts import SWITCH, Lan
 from images import BUSYBOX, require_containerd
@@ -20,7 +21,6 @@ from test_runbooks import RESTORES, blocks
 PREVIOUS = os.environ.get("MARTLET_TEST_PREVIOUS")
 RELEASE_0_5 = os.environ.get("MARTLET_TEST_RELEASE_0_5")
 EXTRA_SECONDS = 900 if PREVIOUS else 300
-CLAIM = {"accessModes": ["ReadWriteOnce"], "resources": {"requests": {"storage": "1Mi"}}}
 # Adds a row at each start, and prints how many there are.
 CONTAINER = {"name": "main", "image": BUSYBOX,
              "command": ["sh", "-c", "echo row >>/data/rows; wc -l </data/rows; exec sleep 9999"],

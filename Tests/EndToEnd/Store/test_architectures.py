@@ -14,11 +14,11 @@ import tempfile
 import unittest
 from unittest import mock
 
-import test_etcd_flags
+from claims import CLAIM
 from cluster import MARTLET, Cluster, run, wait_for
+from members import Members
 from network import require_isolated_root
 from pods import resource
-from test_host_runbooks import CLAIM
 
 ARM64 = os.environ.get("MARTLET_TEST_ARM64")
 PROGRAMS = {"amd64": MARTLET, "arm64": ARM64}
@@ -110,14 +110,14 @@ class ArchitectureTests(unittest.TestCase):
                                   node["status"]["nodeInfo"]["architecture"]}, {architecture})
 
     def test_an_arm64_member_joins_an_amd64_store_and_leads_it(self):
-        members = test_etcd_flags.Members(["--snapshot-count=10"])
+        members = Members(["--snapshot-count=10"])
         self.addCleanup(members.close)
         members.start_all()
         values = {f"key-{size}": contents(size, size).hex() for size in range(10, 60_000, 2999)}
         for key, value in values.items():
             members.ctl("put", key, value)
         added = members.ctl("member", "add", "infra4", f"--peer-urls={members.peer(4)}").out
-        with mock.patch.object(test_etcd_flags, "MARTLET", ARM64):
+        with mock.patch("members.MARTLET", ARM64):
             members.start(4, members.place(4), dict(re.findall(r'(ETCD_\w+)="(.*)"', added)))
         wait_for("its vote", lambda: (member := members.listed()["infra4"])["clientURLs"]
                  and not member.get("isLearner"), seconds=180)

@@ -7,7 +7,7 @@ import unittest
 import urllib.request
 
 from cluster import wait_for
-from test_etcd_flags import Members
+from members import Members
 
 
 def has_version(members, number):

@@ -7,8 +7,8 @@ import unittest
 
 from cluster import MARTLET, run, wait_for
 from freezer import frozen, frozen_disk, own_disk
+from members import Members
 from network import require_isolated_root
-from test_etcd_flags import Members
 from test_store_status import page, status, store
 
 

@@ -16,7 +16,7 @@ import unittest
 
 from cluster import MARTLET, run, wait_for
 from etcd import Etcd
-from test_etcd_flags import Members
+from members import Members
 
 
 def store(endpoints, *arguments, **options):

@@ -8,7 +8,7 @@ import unittest
 
 from cluster import wait_for
 from hosts import Lan
-from test_etcd_flags import Members
+from members import Members
 from test_join import PROCESS
 
 
