@@ -81,6 +81,43 @@ import Tokens
         for role in ["view", "cluster-admin"] { #expect(await grant(role).status == 200) }
     }
 
+    @Test func aGrantIsRefusedWhereAServiceAccountLeadsToRoot() async throws {
+        for name in ["open", "own", "group", "user", "ci", "far", "reader", "safe"] {
+            try await makeNamespace(name)
+        }
+        for name in ["middle", "closed"] { try await makeNamespace(name, level: "baseline") }
+        let read: JSON = ["apiGroups": [""], "resources": ["secrets"], "verbs": ["list"]]
+        try await cluster.create(
+            Self.rbac + "clusterroles", ["metadata": ["name": "reader"], "rules": [read]])
+        func account(_ namespace: String) -> JSON {
+            ["kind": "ServiceAccount", "name": "a", "namespace": .string(namespace)]
+        }
+        let bindings: [(namespace: String?, role: String, subject: JSON)] = [
+            ("open", "edit", account("ci")), ("own", "cluster-admin", account("own")),
+            (nil, "edit", ["kind": "Group", "name": "system:serviceaccounts:group"]),
+            ("open", "edit", ["kind": "User", "name": "system:serviceaccount:user:a"]),
+            ("middle", "edit", account("far")), ("open", "edit", account("middle")),
+            (nil, "reader", account("reader")), ("closed", "edit", account("safe")),
+            ("safe", "admin", account("safe")), (nil, "view", account("safe")),
+        ]
+        for (index, (namespace, role, subject)) in bindings.enumerated() {
+            try await cluster.create(
+                Self.rbac + (namespace.map { "namespaces/\($0)/" } ?? "cluster") + "rolebindings",
+                [
+                    "metadata": ["name": .string("b\(index)")], "subjects": [subject],
+                    "roleRef": ["kind": "ClusterRole", "name": .string(role)],
+                ])
+        }
+        for (namespace, reason) in [
+            "ci": "make pods in the namespace open", "own": "remove the Pod Security level",
+            "group": "every ServiceAccount", "user": "ServiceAccount a in user",
+            "far": "ServiceAccount a in middle", "reader": "credentials in any namespace",
+        ] {
+            #expect(await grant("edit", in: namespace).message.contains(reason), "\(namespace)")
+        }
+        #expect(await grant("edit", in: "safe").status == 200)
+    }
+
     @Test func anUndoToBeforeAGrantKeepsTheLevel() async throws {
         try await makeNamespace("shop")
         let before = cluster.store.revision

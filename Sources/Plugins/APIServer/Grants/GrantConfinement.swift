@@ -3,7 +3,6 @@ import Kinds
 import Objects
 import Pipeline
 import Rewinding
-import Views
 
 /// Keeps the grant of a role that can make pods from amounting to root on a node.
 struct GrantConfinement {
@@ -13,12 +12,16 @@ struct GrantConfinement {
 
     private let role: String
     private let session: AdmissionSession
-    private let clusterRoles: [Object]
+    private let accounts: AccountPowers
 
     /// Throws if no level would confine the role. A missing role or namespace is left to others.
     init(_ wanted: GrantRequest, _ session: AdmissionSession) async throws(APIError) {
         let clusterRoles: [Object] = try await session.list(.clusterRole)
-        (role, self.session, self.clusterRoles) = (wanted.role, session, clusterRoles)
+        (role, self.session) = (wanted.role, session)
+        accounts = AccountPowers(
+            bindings: try await session.list(.clusterRoleBinding) + session.list(.roleBinding),
+            clusterRoles: clusterRoles, roles: try await session.list(.role),
+            namespaces: try await session.list(.namespace), granted: wanted.namespaces)
         let shared: Object? = clusterRoles.first { $0.name == wanted.role }
         if wanted.namespaces.isEmpty, let shared {
             let powers = RolePowers(shared, among: clusterRoles)
@@ -77,18 +80,6 @@ struct GrantConfinement {
                 return "\(ObjectName(object)) violates \(faults)"
             }
         }
-        // Whoever can make a pod can run it as any ServiceAccount of the namespace.
-        for object in try await session.list(.clusterRoleBinding) {
-            let binding = RBACV1.RoleBinding(object)
-            guard
-                let account: RBACV1.Subject = binding.subjects.first(where: {
-                    $0.kind == "ServiceAccount" && $0.namespace == namespace
-                }),
-                let bound: Object = clusterRoles.first(where: { $0.name == binding.roleRef.name }),
-                RolePowers(bound, among: clusterRoles).makesPods
-            else { continue }
-            return "the ServiceAccount \(account.name) can make pods in any namespace"
-        }
-        return nil
+        return accounts.escape(from: namespace)
     }
 }

@@ -49,18 +49,55 @@ struct RolePowers {
             }
     }
 
+    var entersPods: Bool {
+        ["exec", "attach"].contains { allows(["create", "get"], .pod, subresource: $0) }
+    }
+
+    /// Whether it gets the powers of the ServiceAccounts in the namespace in which it is bound.
+    var actsAsAccounts: Bool {
+        makesPods || entersPods || allows(["impersonate"], .serviceAccount)
+            || allows(["create"], .serviceAccount, subresource: "token")
+            || allows(["create"], .secret) && allows(["get", "list", "watch"], .secret)
+    }
+
+    /// In kube-system, a Secret that it reads or writes can be a bootstrap token.
+    var reachesSecrets: Bool {
+        allows(["get", "list", "watch", "create", "update", "patch"], .secret)
+    }
+
+    /// Whether it amounts to root in other ways than by pods, if it is bound in the whole cluster.
+    var controlsCluster: Bool {
+        let writes: [String] = ["create", "update", "patch"]
+        let admission: String = "admissionregistration.k8s.io"
+        let powers: [(verbs: [String], group: String, resource: String, subresource: String)] = [
+            (["impersonate"], "", "users", ""), (["impersonate"], "", "groups", ""),
+            (["create", "get"], "", "nodes", "proxy"), (writes, "", "persistentvolumes", ""),
+            (["escalate"], "rbac.authorization.k8s.io", "clusterroles", ""),
+            (writes, admission, "mutatingwebhookconfigurations", ""),
+            (writes, admission, "mutatingadmissionpolicies", ""),
+            (writes, "certificates.k8s.io", "certificatesigningrequests", "approval"),
+        ]
+        return powers.contains { allows($0.verbs, $0.group, $0.resource, $0.subresource) }
+    }
+
     private var widensItself: Bool {
         allows(["bind"], .clusterRole) || allows(["bind", "escalate"], .role)
     }
 
-    /// A rule for some names counts too: one Deployment is enough to run any pod.
     private func allows(_ verbs: [String], _ kind: ResourceKind, subresource: String = "") -> Bool {
+        allows(verbs, kind.group, kind.plural, subresource)
+    }
+
+    /// A rule for some names counts too: one Deployment is enough to run any pod.
+    private func allows(
+        _ verbs: [String], _ group: String, _ resource: String, _ subresource: String
+    ) -> Bool {
         rules.contains { rule in
             let parsed = PolicyRule(rule.json)
             return verbs.contains { verb in
                 parsed.allows(
                     AccessRequest(
-                        verb: verb, group: kind.group, resource: kind.plural,
+                        verb: verb, group: group, resource: resource,
                         subresource: subresource, name: rule.resourceNames.first ?? ""))
             }
         }
