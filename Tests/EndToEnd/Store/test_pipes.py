@@ -42,6 +42,12 @@ class Pipes(unittest.TestCase):
             done = self.shell(f"umask 022; rm -f out; martlet {writer} - $D >out && stat -c %a out")
             self.assertEqual(done.out, "600\n")
 
+    def test_messages_never_get_into_the_file(self):
+        for writer in WRITERS:
+            for line in ">out 2>&1", "2>&1 | cat >out":
+                self.shell(f"martlet {writer} - $D {line}", code=1)
+                self.assertIn("also standard error", (self.folder / "out").read_text())
+
     def test_a_time_without_a_zone_is_not_guessed(self):
         done = self.shell("TZ=CET-1 martlet store snapshot restore none --data-dir new"
                           " --to-time '2026-12-25 14:05:30'", code=64)

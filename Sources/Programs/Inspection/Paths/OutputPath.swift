@@ -27,6 +27,11 @@ package struct OutputPath: Sendable, CustomStringConvertible {
         guard isatty(opened) == 0 else {
             throw HostError("\(description) is a terminal; name a file, or pipe the output")
         }
+        guard !Self.isAlsoStandardError(opened) else {
+            throw HostError(
+                "\(description) is also standard error, so messages would damage the file;"
+                    + " redirect them elsewhere")
+        }
         try Self.makePrivate(opened, description)
         (file, stream) = (try Spool.makeGuardedFolder() + "/output", opened)
     }
@@ -83,6 +88,14 @@ package struct OutputPath: Sendable, CustomStringConvertible {
             end = next.startsAtRoot ? next : Files.folder(of: end) + "/" + next
         }
         return end
+    }
+
+    /// As after `2>&1`. A device such as /dev/null keeps nothing that could be damaged.
+    private static func isAlsoStandardError(_ descriptor: Int32) -> Bool {
+        var (own, errors): (stat, stat) = (stat(), stat())
+        return unsafe fstat(descriptor, &own) == 0 && fstat(STDERR_FILENO, &errors) == 0
+            && own.st_mode & S_IFMT != S_IFCHR
+            && (own.st_dev, own.st_ino) == (errors.st_dev, errors.st_ino)
     }
 
     /// Nil if the name leads to a regular file that can be replaced, or to nothing yet.
