@@ -1,4 +1,5 @@
 package import Basics
+import Glibc
 
 /// The pages of a bbolt file that may be damaged anywhere, its meta pages included.
 ///
@@ -8,7 +9,8 @@ package final class BoltPages {
     /// Without a meta page, the page size is looked for in this much of the file.
     private static let probedBytesMax: Int = 256 << 20
 
-    private let file: BoltFile
+    /// Nil if it is missing.
+    private let file: BoltFile?
     package let fileBytes: Int
     package let pageBytes: Int
     /// The page that lists the buckets, according to the newest intact meta page.
@@ -19,15 +21,20 @@ package final class BoltPages {
     package let lostMetaPages: [Int]
 
     /// Throws if the file cannot be opened, or has no page of bbolt.
-    package init(_ path: String) throws(BoltError) {
-        let file = try BoltFile(path, creating: false)
-        let size: Int = try file.size()
-        let metas: [BoltReader.Meta?] = BoltFormat.metaOffsets.map {
-            try? BoltReader.Meta(file, at: $0, size)
+    ///
+    /// - Parameter mayBeLost: the path is known to be a database's, so a file that is missing or
+    ///   has no such page counts as one whose pages are all damaged.
+    package init(_ path: String, mayBeLost: Bool = false) throws(BoltError) {
+        let isMissing: Bool = unsafe mayBeLost && access(path, F_OK) != 0 && errno == ENOENT
+        let file: BoltFile? = isMissing ? nil : try BoltFile(path, creating: false)
+        let size: Int = try file?.size() ?? 0
+        let metas: [BoltReader.Meta?] = BoltFormat.metaOffsets.map { offset in
+            file.flatMap { try? BoltReader.Meta($0, at: offset, size) }
         }
         let newest: BoltReader.Meta? = metas.compactMap { $0 }
             .max { $0.transaction < $1.transaction }
-        guard let pageBytes = newest?.pageBytes ?? Self.probePageBytes(file, size) else {
+        let found: Int? = newest?.pageBytes ?? file.flatMap { Self.probePageBytes($0, size) }
+        guard let pageBytes: Int = found ?? (mayBeLost ? BoltFormat.pageBytes : nil) else {
             throw BoltError(path, "not a bbolt file: it has no intact page")
         }
         (self.file, fileBytes, self.pageBytes) = (file, size, pageBytes)
@@ -56,7 +63,7 @@ package final class BoltPages {
 
     /// Exactly these bytes of the file.
     package func read(_ range: Range<Int>) throws(BoltError) -> Bytes {
-        try file.read(range.count, at: range.lowerBound)
+        try file?.read(range.count, at: range.lowerBound) ?? []
     }
 
     /// The bytes of one page; nil if the file lacks it or the disk cannot read it.

@@ -253,6 +253,32 @@ class LogTests(unittest.TestCase):
         self.assertEqual(set(saved(self.etcd.path("saved/with-doubtful-keys.snapshot"))),
                          {encoded(f"/after/{number}") for number in range(60)})
 
+    def test_the_log_corrects_changed_bytes(self):
+        for is_cut in False, True:
+            self.start(flags=["--snapshot-count", "10"])
+            if is_cut:
+                self.cut_log()
+            for number in range(30):
+                put(self.etcd, f"/pad/{number}", "v")
+            for key, value in [("/balance", "amount=1000"), ("/count", "count=5"),
+                               ("/count", "count=7"), ("/other-key", "v")]:
+                put(self.etcd, key, value)
+            truth = served(self.etcd)
+            database = self.stop()
+            for old, new in [(b"amount=1", b"amount=9"), (b"count=7", b"count=5"),
+                             (b"/other-key", b"/other-kex")]:
+                with self.subTest(new, is_cut=is_cut):
+                    self.assert_complete(database.bytes.replace(old, new), truth)
+
+    def test_a_whole_log_replaces_a_lost_database(self):
+        Workload(self.start(), random.Random(SEED)).run(100)
+        truth = served(self.etcd)
+        size = len(self.stop().bytes)
+        for content in b"", bytes(size):
+            self.assert_complete(content, truth)
+        self.file.unlink()
+        self.assert_complete(None, truth)
+
     def test_the_only_member_commits_its_whole_log(self):
         self.start(flags=["--backend-batch-interval", "1h"])
         for key in "abc":

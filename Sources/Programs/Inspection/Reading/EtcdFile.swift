@@ -24,6 +24,7 @@ struct EtcdFile {
     /// A running etcd reuses pages without regard for other readers.
     static func requireStopped(_ path: String) throws {
         let descriptor: Int32 = unsafe open(path, O_RDONLY | O_CLOEXEC)
+        if descriptor < 0, errno == ENOENT { return }
         guard descriptor >= 0 else { throw DumpError("\(path): \(errnoText(errno))") }
         defer { close(descriptor) }
         guard flock(descriptor, LOCK_SH | LOCK_NB) != 0, errno == EWOULDBLOCK else { return }

@@ -25,7 +25,7 @@ extension Place {
 
     /// Nil if the hash and all pages of the database are in order.
     func rescueIfDamaged(checksHash: Bool? = nil) throws -> EtcdRescue? {
-        let pages = try BoltPages(file)
+        let pages = try BoltPages(file, mayBeLost: kind == .etcdDirectory)
         let fault: String? = etcdFault(pages, checksHash: checksHash)
         let isHashed: Bool = checksHash ?? pages.isSnapshot
         guard fault != nil || EtcdRescue.isNeeded(for: pages, hasRightHash: isHashed) else {

@@ -124,6 +124,9 @@ struct Place {
             names.filter { $0.hasPrefix("replica-") && UInt($0.dropFirst(8)) != nil }
             .map { "\(folder)/\($0)" }.filter(Self.isReplica)
         let databases: [String] = [path + "/member/snap/db", path + "/snap/db"]
+        // etcd's log may be all that is left of a member.
+        let lost: String? = ["/member", ""].first { Files.isDirectory("\(folder)\($0)/wal") }
+            .map { "\(folder)\($0)/snap/db" }
         if names.contains(Keyspace.fileName) {
             (kind, file) = (.keyspace, "\(path)/\(Keyspace.fileName)")
         } else if let newest = Self.newest(found) {
@@ -137,6 +140,8 @@ struct Place {
             || names.contains(where: { $0.hasSuffix(".snapshot") || $0.hasSuffix(".entries") })
         {
             kind = .folder
+        } else if let lost {
+            (kind, file) = (.etcdDirectory, lost)
         } else {
             let isLog: Bool = names.contains { $0.hasSuffix(".wal") }
             throw DumpError(

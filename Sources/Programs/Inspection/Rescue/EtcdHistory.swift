@@ -41,6 +41,7 @@ struct EtcdHistory {
     private(set) var hasNewRevisions: Bool = false
     /// What the log says about the keys that the database leaves in doubt.
     private var verdicts: [Bytes: Trust] = [:]
+    private var changed: Set<EtcdPosition> = []
 
     init(_ tree: EtcdKeyTree, _ sweep: EtcdPageSweep, _ evidence: Evidence) {
         self.evidence = evidence
@@ -105,6 +106,19 @@ struct EtcdHistory {
             losses.append(
                 EtcdLoss(range: start..<end, isCertain: isCertain, hasExactStart: isNamed))
         }
+    }
+
+    /// Takes note that the bytes of these records are not the ones that etcd wrote.
+    mutating func doubt(_ positions: Set<EtcdPosition>) {
+        changed = positions
+        for place in records.indices where positions.contains(records[place].position) {
+            records[place].origin = .fragment
+        }
+    }
+
+    /// Whether such a record is still there, because no replay has replaced it.
+    var hasChangedRecords: Bool {
+        records.contains { $0.origin != .log && changed.contains($0.position) }
     }
 
     /// Takes note that etcd may have made changes after the last known one.

@@ -11,6 +11,9 @@ struct EtcdJournal {
     struct Anchor {
         var place: Int
         var revision: Int64
+
+        /// That of a log which begins with an empty store.
+        static let beginning: Anchor = Anchor(place: 0, revision: EtcdPosition.first.revision)
     }
 
     /// Enabling authentication takes a user and a role for it, and each raises the auth revision.
@@ -116,6 +119,20 @@ struct EtcdJournal {
         }
         endRow()
         return found
+    }
+
+    /// The puts among these records whose key and value no step has.
+    func unlogged(_ records: [EtcdRecord], value: (EtcdRecord) throws -> Bytes) rethrows
+        -> Set<EtcdPosition>
+    {
+        let puts: [PutRequest] = steps.flatMap(\.puts)
+        let logged = Set(puts.map { Fingerprint($0.key, $0.value) })
+        let kept = Set(puts.filter(\.ignoresValue).map(\.key))
+        let found: [EtcdRecord] = try records.filter {
+            try !$0.isDelete && !kept.contains($0.key)
+                && !logged.contains(Fingerprint($0.key, value($0)))
+        }
+        return Set(found.map(\.position))
     }
 
     // MARK: Users and alarms

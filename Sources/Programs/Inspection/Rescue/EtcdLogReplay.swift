@@ -21,6 +21,11 @@ struct EtcdLogReplay {
     /// The newest compaction among the steps; 0 if there is none.
     private(set) var compactRevision: Int64 = 0
 
+    /// Whether a certain step's value wins over the database's, which has no checksum.
+    var trustsLoggedValues: Bool
+    /// The records that have lost in that way.
+    private(set) var changedValues: [EtcdPosition] = []
+
     private let journal: EtcdJournal
     private let start: EtcdJournal.Anchor
     private let value: (EtcdRecord) throws -> Bytes
@@ -40,6 +45,7 @@ struct EtcdLogReplay {
     ) {
         (self.journal, self.start, self.value) = (journal, start, value)
         revision = start.revision - 1
+        trustsLoggedValues = start.revision <= EtcdPosition.first.revision
         self.survivors = Dictionary(grouping: survivors, by: \.position.revision)
         let written: [Bytes] = journal.steps[start.place...].flatMap { $0.puts.map(\.key) }
         names = Set(state.map(\.key) + written).sorted(by: isOrderedBefore)
@@ -60,11 +66,14 @@ struct EtcdLogReplay {
             if changes.isEmpty { continue }
             let known: [EtcdRecord] = survivors[revision + 1] ?? []
             if !isSure, known.isEmpty { return .undecided(place: place) }
-            // The log has checksums and the database has none, so a certain entry's value wins.
-            let comparesValues: Bool = !isSure || start.revision > EtcdPosition.first.revision
+            let comparesValues: Bool = !isSure || !trustsLoggedValues
             guard try agree(known, changes, comparesValues: comparesValues) else {
                 if isSure { return .contradicted(revision: revision + 1) }
                 continue
+            }
+            for record in known where !comparesValues {
+                let isSame: Bool = try agree([record], changes, comparesValues: true)
+                if !isSame { changedValues.append(record.position) }
             }
             revision += 1
             records += changes

@@ -49,8 +49,8 @@ struct EtcdRecord {
         case tree
         /// On an intact leaf that no branch leads to. The leaf may be a free page.
         case looseLeaf
-        /// Its own bytes are in doubt: it has a blank sector, the next record is unreadable, or its
-        /// leaf's header is lost.
+        /// Its own bytes are in doubt: it has a blank sector, the next record is unreadable, its
+        /// leaf's header is lost, or the log has other bytes.
         case fragment
     }
 

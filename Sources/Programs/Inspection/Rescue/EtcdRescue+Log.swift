@@ -14,6 +14,7 @@ extension EtcdRescue {
         var journal = try EtcdJournal(
             log, root, history.records.filter { !history.hasDoubtfulBytes($0) }, value: value
         ) { (try? member.isOnlyVoter()) == true }
+        try compareRecords(with: journal)
         let start: EtcdJournal.Anchor? = replayStart(journal)
         var anchors: [EtcdJournal.Anchor] = journal.anchors
         if let anchor = rootAnchor(journal) { anchors.append(anchor) }
@@ -30,7 +31,7 @@ extension EtcdRescue {
                     + [EtcdJournal.Anchor(place: place, revision: end + 1)]
                     + anchors.filter { $0.revision > end + 1 }
             case .contradicted(let revision):
-                logLoss = "the log's writes: it disagrees with the database at revision \(revision)"
+                logLoss = Self.disagreement(at: revision)
                 knowsAuthSwitch = knowsAuthSwitch && !unsaved.contains(where: \.switchesAuth)
                 return
             }
@@ -43,6 +44,56 @@ extension EtcdRescue {
         }
         journal.updateLeases(of: &root, used: Set(state().map(\.lease)))
         takeAuth(journal, hasLaterChanges: unsaved.contains(where: \.changesAuth))
+    }
+
+    /// The database has no checksums, so only the log can show that bytes of a record have changed.
+    /// Such a record is in doubt, and a replay then makes it again.
+    private mutating func compareRecords(with journal: EtcdJournal) throws {
+        let first: EtcdJournal.Anchor? =
+            journal.beginsEmpty ? .beginning : journal.anchors.first
+        guard let first else { return }
+        let last: Int64 =
+            rootAnchor(journal) != nil ? .max : journal.anchors.last?.revision ?? 0
+        let covered: [EtcdRecord] = history.records.filter {
+            $0.position.revision >= first.revision && $0.position.revision <= last
+                && !$0.key.isEmpty && !history.hasDoubtfulBytes($0)
+        }
+        var changed: Set<EtcdPosition> = try journal.unlogged(covered, value: value)
+        // A changed value can also be one that the key had at another time.
+        if let start = wholeStates(journal).first, start.revision <= history.firstDoubt ?? .max {
+            var replay = EtcdLogReplay(
+                journal, from: start, state: state(before: start),
+                survivors: covered.filter { !changed.contains($0.position) }, value: value)
+            replay.trustsLoggedValues = true
+            _ = try replay.run()
+            changed.formUnion(replay.changedValues)
+        }
+        guard let revision: Int64 = changed.min()?.revision else { return }
+        // Otherwise the log is more likely to be another database's.
+        guard changed.count <= covered.count / 2 else {
+            logLoss = Self.disagreement(at: revision)
+            return
+        }
+        history.doubt(changed)
+        damage.append(
+            EtcdDamage(
+                reason: "the log has other bytes for \(counted(changed.count, "change"))",
+                held: "a part of the bucket key, from revision \(revision) on"))
+    }
+
+    private static func disagreement(at revision: Int64) -> String {
+        "the log's writes: it disagrees with the database at revision \(revision)"
+    }
+
+    /// The steps before which the database has the whole state, unless it is damaged there.
+    private func wholeStates(_ journal: EtcdJournal) -> [EtcdJournal.Anchor] {
+        if journal.beginsEmpty { return [.beginning] }
+        guard !root.damagedBuckets.contains("meta") else { return [] }
+        return journal.anchors.filter { $0.revision > history.evidence.compactRevision }
+    }
+
+    private func state(before start: EtcdJournal.Anchor) -> [EtcdRecord] {
+        start.revision <= EtcdPosition.first.revision ? [] : state(at: start.revision - 1)
     }
 
     /// Nil unless the database is known to end with the root's last entry.
@@ -60,13 +111,7 @@ extension EtcdRescue {
             if mayLackEffect(ofStepAt: anchor.place - 1, journal) { anchor.place -= 1 }
             return anchor
         }
-        if journal.beginsEmpty {
-            return EtcdJournal.Anchor(place: 0, revision: EtcdPosition.first.revision)
-        }
-        guard !root.damagedBuckets.contains("meta") else { return nil }
-        return journal.anchors.last {
-            $0.revision <= doubt ?? .max && $0.revision > history.evidence.compactRevision
-        }
+        return wholeStates(journal).last { $0.revision <= doubt ?? .max }
     }
 
     /// etcd 3.5.0 to 3.5.2 can store an entry's index before its effect. Such an entry is applied
@@ -85,9 +130,8 @@ extension EtcdRescue {
     private mutating func replay(_ journal: inout EtcdJournal, from start: EtcdJournal.Anchor)
         throws -> EtcdLogReplay.End
     {
-        let isFromEmpty: Bool = start.revision <= EtcdPosition.first.revision
         var replay = EtcdLogReplay(
-            journal, from: start, state: isFromEmpty ? [] : state(at: start.revision - 1),
+            journal, from: start, state: state(before: start),
             survivors: history.records.filter {
                 $0.position.revision >= start.revision && !history.hasDoubtfulBytes($0)
             }, value: value)

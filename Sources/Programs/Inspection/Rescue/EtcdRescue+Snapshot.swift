@@ -14,6 +14,7 @@ extension EtcdRescue {
     /// A history with holes would give watches and old reads wrong answers, so it is compacted.
     var keepsHistory: Bool {
         history.losses.isEmpty && !history.hasNewRevisions && history.isConsistent
+            && !history.hasChangedRecords
     }
 
     /// `path` must not exist. Returns how many changes it has.

@@ -9,7 +9,7 @@ struct EtcdRescue {
     let file: BoltPages
     var root: EtcdRoot
     var history: EtcdHistory
-    private(set) var damage: [EtcdDamage] = []
+    var damage: [EtcdDamage] = []
     /// Whether `root` is known to be the list of buckets that etcd wrote last.
     let isRootExact: Bool
     /// Whether `root` has all users and roles as etcd had them last.
@@ -38,7 +38,8 @@ struct EtcdRescue {
     ///   - fault: what is known to be wrong with the file as a whole, such as its hash.
     ///   - trustsZeros: takes all zeros within values for data.
     init(_ place: Place, fault: String?, trustsZeros: Bool = false) throws {
-        let file = try BoltPages(place.file)
+        let hasLog: Bool = place.kind == .etcdDirectory
+        let file = try BoltPages(place.file, mayBeLost: hasLog)
         // A snapshot's two meta pages are alike. In a member's file, the lost one may be the newer.
         let knowsMeta: Bool = file.lostMetaPages.count <= (file.isSnapshot ? 1 : 0)
         let end: Int = knowsMeta ? min(file.pageEnd ?? .max, file.count) : file.count
@@ -51,7 +52,9 @@ struct EtcdRescue {
             }
         sweep.carve(file, after: choice.tree.lostPages.map(\.number))
         root = choice.root
-        guard root.keys != nil || !sweep.records.isEmpty || !sweep.suspects.isEmpty || file.isCutOff
+        guard
+            root.keys != nil || !sweep.records.isEmpty || !sweep.suspects.isEmpty || file.isCutOff
+                || hasLog && file.root == nil
         else { throw DumpError("\(place.path): no database of etcd 3.x: it has no bucket \"key\"") }
         let evidence = EtcdHistory.Evidence(
             compactRevision: root.compactRevision, finishedRevision: root.finishedRevision,
@@ -74,7 +77,7 @@ struct EtcdRescue {
         let isRootCurrent: Bool = isRootExact || choice.isNewest
         knowsUsers = isRootCurrent && root.wholeAuth != nil
         knowsAuthSwitch = isRootCurrent && root.isAuthEnabled != nil
-        if place.kind == .etcdDirectory { try takeLog(of: place) }
+        if hasLog { try takeLog(of: place) }
         if !isRootExact || root.damagedBuckets.contains("lease") { adopt(leases: sweep.leases) }
     }
 
