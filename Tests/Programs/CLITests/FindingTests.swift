@@ -52,6 +52,8 @@ struct CommandWriterTests {
             #expect(writer.martlet(plain) == "martlet " + plain)
         }
         #expect(writer.martlet("why") == "martlet why --data-dir /var/lib/martlet")
+        writer.hasImpliedKubeconfig = true
+        #expect(writer.martlet("why") == "martlet why")
     }
 
     @Test mutating func onlyAdviceIsCompletedAndOnlyOnce() {

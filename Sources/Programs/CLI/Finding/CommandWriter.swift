@@ -22,6 +22,8 @@ package struct CommandWriter: Sendable {
     package var impliedBy: FoundCluster.Source?
     /// Whether the caller's current context is this process's, or the cluster's administrator's.
     package var isCurrentContext: Bool = false
+    /// Whether a command that needs a kubeconfig would fall back on the directory's own.
+    package var hasImpliedKubeconfig: Bool = false
 
     package init() {}
 
@@ -39,13 +41,14 @@ package struct CommandWriter: Sendable {
             invocation.command is any DeletingCommand.Type || words.contains("--prune")
         let isImplied: Bool =
             viaContext
-            ? isCurrentContext && !deletes
+            ? (isCurrentContext || hasImpliedKubeconfig) && !deletes
             : impliedBy == .host || impliedBy == .context && !deletes
         let makesCluster: Bool = ["start", "up"].contains(words.first)
         let takesOperand: Bool = makesCluster || ["stop", "delete"].contains(words.first)
         let isChosen: Bool =
             words.contains { ["--name", "--data-dir", "--kubeconfig", "--context"].contains($0) }
-            || takesOperand && invocation.words.first?.hasPrefix("-") == false
+            || (takesOperand || ["status", "dashboard", "kubeconfig"].contains(words.first))
+                && invocation.words.first?.hasPrefix("-") == false
         guard options.contains("name"), !isChosen, makesCluster || changesUser || !isImplied else {
             return (start + [arguments]).joined(separator: " ")
         }
@@ -126,10 +129,19 @@ extension CommandWriter {
         writer.name = directory.flatMap { NamedCluster(at: $0)?.name }
         writer.isDirectoryHidden = directory.map { Files.isHidden($0.layoutPath) } == true
         writer.contextFlags = context?.flags
-        // The variable may have been set for this one command, so nothing relies on it.
+        // KUBECONFIG may have been set for this one command, so the cluster counts as implied only
+        // if it is found both with and without the variable.
+        let found: [FoundCluster] = [Kubeconfig.current, Kubeconfig.ofHome].map { config in
+            FoundCluster(given: nil, context: config?.usableDirectory)
+        }
+        if let directory, found.allSatisfy({ $0.directory.isSame(as: directory) }) {
+            writer.impliedBy = found[0].source
+            let file: String? = Kubeconfig.variable("KUBECONFIG")
+            writer.hasImpliedKubeconfig =
+                context == nil && !Kubeconfig.mayHaveHomeContext
+                && (file == nil || file == directory.kubeconfigPath)
+        }
         guard Kubeconfig.variable("KUBECONFIG") == nil else { return writer }
-        let implied = FoundCluster(given: nil, context: Kubeconfig.current?.usableDirectory)
-        if directory?.isSame(as: implied.directory) == true { writer.impliedBy = implied.source }
         if let usual = try? Kubeconfig(path: Kubeconfig.homePath, context: nil, warns: false) {
             writer.isCurrentContext =
                 context.map {

@@ -8,10 +8,13 @@ import Supervisor
 extension Kubeconfig {
     /// The calling user's current context; nil if there is none that can be read.
     static var current: Kubeconfig? {
-        let usesOwnFile: Bool = CallingUser.isBehindSudo && variable("KUBECONFIG") == nil
-        let path: String? = usesOwnFile ? (try? CallingUser.home() + "/.kube/config") : nil
-        if usesOwnFile, path == nil { return nil }
-        return try? Kubeconfig(path: path, context: nil, warns: false)
+        guard variable("KUBECONFIG") != nil else { return ofHome }
+        return try? Kubeconfig(path: nil, context: nil, warns: false)
+    }
+
+    /// As `current`, if `KUBECONFIG` were not set.
+    static var ofHome: Kubeconfig? {
+        try? Kubeconfig(path: CallingUser.home() + "/.kube/config", context: nil, warns: false)
     }
 
     /// False if `~/.kube/config` is absent or has no current context. A file that cannot be read

@@ -13,7 +13,7 @@ extension Refusal {
             return Refusal(
                 406,
                 "kubectl has no context and has reached Martlet's ingress; run `martlet kubeconfig"
-                    + " --merge` in the cluster's folder, or with --name NAME")
+                    + " NAME --merge`, or on a server without NAME")
         }
         return Refusal(
             404,
