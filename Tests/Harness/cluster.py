@@ -106,6 +106,15 @@ def run(command, input=None, timeout=60, env=None, check=True, cwd=None):
     return result
 
 
+def command_for(directory, words):
+    """The command `martlet WORDS`, for the cluster in this directory if it takes one."""
+    words = words.split() if isinstance(words, str) else list(map(str, words))
+    is_complete = (words[0] == "dump" or words[:2] == ["backup", "extract"]
+                   or words[:3] in (["store", "snapshot", verb] for verb in ("status", "verify"))
+                   or any(word.startswith(("--data-dir", "--name=")) for word in words))
+    return [MARTLET, *words, *([] if is_complete else [f"--data-dir={directory}"])]
+
+
 def polled(kubeconfig, arguments, open_socket=socket.socket):
     """Within `wait_for`, the result of a plain `kubectl get` without starting it; else None."""
     out = polled_reads.read(KUBECTL, kubeconfig, arguments, open_socket) if IS_WAITING.get() else None
@@ -145,6 +154,13 @@ class Cluster:
         self.process = None
         self.lines = []
 
+    def runtime_flags(self):
+        """A new cluster gets the process runtime, unless its flags or a backup decide."""
+        deciding = ("--runtime", "--store-only", "--restore", "--isolated")
+        is_decided = (os.path.exists(self.directory + "/cluster.json")
+                      or any(str(flag).startswith(deciding) for flag in self.flags))
+        return [] if is_decided else ["--runtime=process"]
+
     def start(self, env=None, prefix=()):
         """As `up`, without waiting; `prefix` is a command that runs the rest."""
         counts = [word for flag, count in (("--replicas", self.replicas), ("--nodes", self.nodes))
@@ -152,7 +168,7 @@ class Cluster:
         self.process = subprocess.Popen(
             [*prefix, MARTLET, "up", "--data-dir", self.directory, *counts,
              "--store-port", str(self.store_port),
-             "--api-port", str(self.api_port), *self.flags],
+             "--api-port", str(self.api_port), *self.runtime_flags(), *self.flags],
             stdout=subprocess.PIPE, stderr=subprocess.STDOUT,
             env={**os.environ, **(env or {})}, start_new_session=True)
         os.set_blocking(self.process.stdout.fileno(), False)

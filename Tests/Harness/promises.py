@@ -129,7 +129,7 @@ def running(expected=()):
         found = routes(cluster)
     with contextlib.closing(Lan()) as lan:
         local, server, agent = (lan.add(name) for name in ("local", "server", "agent"))
-        local.start("up").ready()
+        local.start("up", "--data-dir=cluster", "--runtime=process").ready()
         found |= listeners("up", local, expected)
         local.stop()
         server.start("server", "--cluster-init").ready()

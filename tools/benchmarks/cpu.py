@@ -47,7 +47,8 @@ def start_api(program: Path, stack: ExitStack) -> Server:
     port = free_ports(10)
     process = stack.enter_context(subprocess.Popen(
         [program, "up", f"--data-dir={folder}", "--replicas=1", "--nodes=0", f"--store-port={port}",
-         f"--api-port={port + 3}", "--disable=proxy,dns,ingress,scheduler,controllers"],
+         f"--api-port={port + 3}", "--runtime=process",
+         "--disable=proxy,dns,ingress,scheduler,controllers"],
         stdout=subprocess.DEVNULL))
     stack.callback(process.terminate)
 

@@ -13,7 +13,7 @@ from collections.abc import Iterator
 from typing import Any
 
 from claims import CLAIM, DATABASE, POSTGRES, create, user
-from cluster import MARTLET, Cluster, run, wait_for
+from cluster import MARTLET, Cluster, command_for, run, wait_for
 from pods import IDLE, resource
 from repository import at_rest, health, listed
 
@@ -27,7 +27,7 @@ class Subject:
         self.steps: set[str] = set()
 
     def martlet(self, words: str, **options: Any) -> Any:
-        return run([MARTLET, *words.split()], cwd=self.folder, **options)
+        return run(command_for(self.cluster.directory, words), cwd=self.folder, **options)
 
     def sample(self) -> None:
         """Notes the peak resident megabytes of the processes that work in the folder."""

@@ -87,7 +87,7 @@ def cpu_seconds(pid: int) -> float:
 def start_martlet(stack: ExitStack) -> ControlPlane:
     folder = Path(stack.enter_context(tempfile.TemporaryDirectory(prefix="martlet-scale-")))
     process = stack.enter_context(subprocess.Popen(
-        [MARTLET, "up", f"--data-dir={folder}", "--replicas=1", "--nodes=0",
+        [MARTLET, "up", f"--data-dir={folder}", "--replicas=1", "--nodes=0", "--runtime=process",
          f"--api-port={API_PORT}", f"--store-port={STORE_PORT}",
          "--disable=proxy,dns,ingress,network-policy",
          "--cluster-cidr=10.128.0.0/9", f"--scheduler-metrics-port={METRICS_PORT}"],

@@ -109,7 +109,7 @@ def start_servers(stack: ExitStack, as_deployed: bool = False, for_load: bool = 
     stack.callback(start(
         Path(os.environ.get("MARTLET_TEST_BINARIES", release)) / "martlet", "up",
         f"--data-dir={folder}/martlet", "--replicas=1", "--nodes=0", "--api-port=17443",
-        "--store-port=17379", *flags).terminate)
+        "--store-port=17379", "--runtime=process", *flags).terminate)
     stack.callback(start(
         peer("etcd"), f"--data-dir={folder}/etcd", f"--unsafe-no-fsync={not for_load}",
         "--log-level=error",

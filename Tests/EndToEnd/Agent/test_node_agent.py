@@ -54,7 +54,8 @@ class ProcessRuntime(SharedPodTests, unittest.TestCase):
                 (["--runtime=cri"], "--container-runtime-endpoint"),
                 (["--runtime=cri", f"--container-runtime-endpoint={directory}/x"], "no socket"),
                 (["--registry-mirror=docker.io"], "HOST=URL"),
-                (["--registry-mirror=a.test=http://127.0.0.1:1"], "needs --runtime containerd")]:
+                (["--runtime=process", "--registry-mirror=a.test=http://127.0.0.1:1"],
+                 "needs --runtime containerd")]:
             done = run([MARTLET, "up", "--data-dir", directory, *flags], check=False)
             self.assertNotEqual(done.code, 0)
             self.assertIn(message, done.err)

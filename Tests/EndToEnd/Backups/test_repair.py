@@ -15,7 +15,7 @@ import subprocess
 import tempfile
 import unittest
 
-from cluster import MARTLET, Cluster, run, wait_for
+from cluster import MARTLET, Cluster, command_for, run, wait_for
 from network import require_isolated_root
 from repository import S3_KEYS, health, s3_server
 from restic_files import ResticFiles, flip
@@ -89,7 +89,8 @@ class Fixture:
 
     @classmethod
     def martlet(cls, words, **options):
-        return run([MARTLET, *words.split()], cwd=cls.folder, env=cls.env, timeout=900, **options)
+        return run(command_for(cls.cluster.directory, words), cwd=cls.folder, env=cls.env,
+                   timeout=900, **options)
 
     @classmethod
     def mirror(cls, uploads=False):
@@ -133,7 +134,7 @@ class Fixture:
         (self.folder / "armed").write_text(str(self.random.randint(1, 11 if self.is_s3 else 2)))
         if kills:
             (self.folder / "hold").touch()
-        with subprocess.Popen([MARTLET, "backup", "now"], cwd=self.folder, env=self.env,
+        with subprocess.Popen(command_for(self.cluster.directory, "backup now"), env=self.env,
                               stdout=subprocess.DEVNULL, stderr=subprocess.DEVNULL) as command:
             try:
                 wait_for("the interruption", (self.folder / "blown").exists, seconds=600)

@@ -12,7 +12,7 @@ import time
 import unittest
 
 from claims import CLAIM, create, user, workload
-from cluster import MARTLET, Cluster, run, wait_for
+from cluster import Cluster, command_for, run, wait_for
 from hosts import Lan
 from network import require_isolated_root
 from pods import container, mount, resource
@@ -62,7 +62,8 @@ class FolderTests(unittest.TestCase):
 
     @classmethod
     def martlet(cls, words, **options):
-        return run([MARTLET, *words.split()], cwd=cls.folder, timeout=PATIENCE, **options)
+        return run(command_for(cls.cluster.directory, words), cwd=cls.folder, timeout=PATIENCE,
+                   **options)
 
     def refuses(self, words, message):
         done = self.martlet(words, check=False)
@@ -227,7 +228,7 @@ class MishapTests(unittest.TestCase):
         self.cluster.up()
 
     def martlet(self, words, **options):
-        return run([MARTLET, *words.split()], cwd=self.folder, timeout=PATIENCE, **options)
+        return run(command_for(self.data, words), cwd=self.folder, timeout=PATIENCE, **options)
 
     def file(self):
         name = self.cluster.get_json("pvc", "data")["spec"]["volumeName"]

@@ -9,7 +9,7 @@ import tempfile
 import unittest
 
 from claims import CLAIM, create, template, user, workload
-from cluster import MARTLET, Cluster, run, wait_for
+from cluster import Cluster, command_for, run, wait_for
 from network import require_isolated_root
 from pods import resource
 from test_join import PROCESS
@@ -33,7 +33,7 @@ class OrderTests(unittest.TestCase):
         return self.cluster.up()
 
     def martlet(self, words):
-        return run([MARTLET, *words.split()], cwd=self.folder, timeout=180,
+        return run(command_for(self.data, words), cwd=self.folder, timeout=180,
                    env={**os.environ, "KUBECONFIG": str(self.data / "kubeconfig")}).out
 
     def kubectl(self, words):
@@ -148,7 +148,7 @@ class OrderTests(unittest.TestCase):
         self.kubectl('patch configmap login -p {"data":{"word":"new"}}')
         (self.volume(0) / "word").write_text("new")
         self.kubectl("annotate pod db-1 martlet.io/backup-before=false")
-        save = [MARTLET, "backup", "save", "backups/2.backup", "--with-volumes"]
+        save = command_for(self.data, "backup save backups/2.backup --with-volumes")
         self.assertEqual(run(save, cwd=self.folder, check=False).code, 3)
         out = self.martlet("backup restore backups -n default --yes")
         self.assertIn("so that it matches the other claims", out)

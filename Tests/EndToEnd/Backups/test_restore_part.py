@@ -10,7 +10,7 @@ import tempfile
 import unittest
 
 from claims import CLAIM, DATABASE, POSTGRES, create, template, user, workload
-from cluster import MARTLET, RELEASES, Cluster, run, wait_for
+from cluster import RELEASES, Cluster, command_for, run, wait_for
 from hosts import Lan
 from network import require_isolated_root
 from pods import resource
@@ -186,7 +186,7 @@ class FileTests(unittest.TestCase):
 
     @classmethod
     def martlet(cls, words, **options):
-        return run([MARTLET, *words.split()], cwd=cls.folder, **options)
+        return run(command_for(cls.cluster.directory, words), cwd=cls.folder, **options)
 
     @classmethod
     def kubectl(cls, words):
@@ -248,7 +248,7 @@ class FileTests(unittest.TestCase):
     def test_2_a_command_that_is_killed_after_the_copy_is_run_again(self):
         words = f"backup restore backups --namespace shop --to-time {self.first}"
         with self.changing_nothing(), subprocess.Popen(
-                [MARTLET, *words.split()], cwd=self.folder, text=True, bufsize=1,
+                command_for(self.cluster.directory, words), cwd=self.folder, text=True, bufsize=1,
                 stdin=subprocess.PIPE, stdout=subprocess.PIPE, stderr=subprocess.STDOUT) as command:
             self.assertTrue(any("has no controller" in line for line in command.stdout))
             # That makes it ask again before its commit.

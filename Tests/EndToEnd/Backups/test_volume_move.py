@@ -11,7 +11,7 @@ import tempfile
 import unittest
 
 from claims import CLAIM, create, workload
-from cluster import MARTLET, Cluster, run, wait_for
+from cluster import Cluster, command_for, run, wait_for
 from network import require_isolated_root
 from pods import IDLE, container, mount, resource
 from test_join import PROCESS
@@ -79,7 +79,8 @@ class MoveTests(unittest.TestCase):
         return cls.cluster.kubectl("-n", "shop", *words.split(), **options)
 
     def martlet(self, words, **options):
-        return run([MARTLET, *words.split()], cwd=self.folder, timeout=150, **options)
+        return run(command_for(self.cluster.directory, words), cwd=self.folder, timeout=150,
+                   **options)
 
     def volume(self, claim):
         name = self.kubectl(f"get pvc {claim} -ojsonpath={{.spec.volumeName}}").out
@@ -97,8 +98,8 @@ class MoveTests(unittest.TestCase):
 
     @contextlib.contextmanager
     def moving(self, claim, until):
-        with subprocess.Popen([MARTLET, "volume", "move", "shop/" + claim, "--to=node-2", "-y"],
-                              cwd=self.folder, text=True, stdout=subprocess.PIPE,
+        move = command_for(self.cluster.directory, f"volume move shop/{claim} --to=node-2 -y")
+        with subprocess.Popen(move, text=True, stdout=subprocess.PIPE,
                               stderr=subprocess.STDOUT) as command:
             try:
                 said = ""

@@ -11,7 +11,7 @@ import tempfile
 import unittest
 from concurrent.futures import ThreadPoolExecutor
 
-from cluster import KUBECTL, MARTLET, is_gone, run, wait_for
+from cluster import KUBECTL, MARTLET, command_for, is_gone, run, wait_for
 from network import require_isolated_root
 from pods import resource
 
@@ -23,14 +23,15 @@ class Convergence(unittest.TestCase):
     def setUp(self):
         require_isolated_root()
         self.home = pathlib.Path(self.enterContext(tempfile.TemporaryDirectory()))
-        self.data = self.home / ".martlet"
+        self.data = self.home / "data"
         self.addCleanup(lambda: self.martlet("stop", "--now", "--data-dir", self.data, check=False))
 
     def martlet(self, *words, **options):
         variables = {"HOME": str(self.home), "KUBECONFIG": str(self.home / "kubeconfig"),
                      "XDG_DATA_HOME": str(self.home / ".local/share")}
-        return run([MARTLET, *map(str, words)], env=os.environ | variables, cwd=self.home,
-                   timeout=300, **options)
+        is_named = {"shop", "--kind-config=kind.yaml"} & set(words)
+        command = [MARTLET, *map(str, words)] if is_named else command_for(self.data, words)
+        return run(command, env=os.environ | variables, cwd=self.home, timeout=300, **options)
 
     def refusal(self, *words):
         done = self.martlet(*words, check=False)

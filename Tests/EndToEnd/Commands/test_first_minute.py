@@ -9,7 +9,7 @@ import subprocess
 import tempfile
 import unittest
 
-from cluster import KUBECTL, MARTLET, is_gone, run, wait_for
+from cluster import KUBECTL, MARTLET, command_for, is_gone, run, wait_for
 from images import require_containerd
 from network import HOST, SERVER, require_isolated_root
 from pods import pod, resource
@@ -22,13 +22,13 @@ class FirstMinute(unittest.TestCase):
     def setUpClass(cls):
         require_isolated_root()
         cls.folder = pathlib.Path(cls.enterClassContext(tempfile.TemporaryDirectory()))
-        cls.data = cls.folder / ".martlet"
+        cls.data = cls.folder / "data"
         cls.environment = {**os.environ, "HOME": str(cls.folder), "KUBECONFIG": "", "SUDO_UID": ""}
         cls.addClassCleanup(cls.martlet, "stop", check=False)
 
     @classmethod
     def martlet(cls, *arguments, **options):
-        return run([MARTLET, *arguments], **{
+        return run(command_for(cls.data, arguments), **{
             "cwd": cls.folder, "env": cls.environment, "timeout": 180, **options})
 
     def kubectl(self, *arguments, **options):
@@ -112,14 +112,14 @@ class FirstMinute(unittest.TestCase):
     def test_4_new_authorities_interrupt_no_pod(self):
         old = {path: path.read_text() for path in self.data.glob("pki/*ca.crt")}
         self.assertEqual(len(old), 3)
-        with subprocess.Popen([MARTLET, *ROTATE], cwd=self.folder,
+        with subprocess.Popen(command_for(self.data, ROTATE),
                               stdout=subprocess.DEVNULL) as command:
             try:
                 wait_for("a first step", (self.data / "pki/api-ca.next.key").exists)
             finally:
                 command.kill()
         answers = set()
-        with subprocess.Popen([MARTLET, *ROTATE], cwd=self.folder,
+        with subprocess.Popen(command_for(self.data, ROTATE),
                               stdout=subprocess.DEVNULL) as command:
             wait_for("the rotation", lambda: answers.add(HOST.ask(self.service, seconds=10)[0])
                      or command.poll() is not None, seconds=300)

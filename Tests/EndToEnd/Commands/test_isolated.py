@@ -274,9 +274,9 @@ class AProject(unittest.TestCase):
 
         self.addCleanup(line, "martlet delete shop", check=False)
         with socket.create_server(("127.0.0.1", 6443)):
-            self.assertIn("start --name", line("martlet start --replicas=1", check=False).err)
+            self.assertIn("start --name",
+                          line("martlet start --data-dir=own --replicas=1", check=False).err)
         line("martlet start --name shop --replicas=1")
-        # What the failed start has left does not hide the context's cluster.
         self.assertIn(BUSYBOX, line("martlet image list").out)
         script = ("trap 'sleep 3; touch /out/ended; exit' TERM; mkdir /mine; chown 999 /mine;"
                   " touch /mine/ready; while :; do sleep 1; done")
@@ -303,8 +303,9 @@ class AProject(unittest.TestCase):
         line("martlet delete shop")
         self.assertFalse(data.exists())
 
-        self.addCleanup(line, "martlet stop --now", check=False)
-        said = line("martlet start --isolated --replicas=1 --nodes=0 --publish=8080:30080").out
+        self.addCleanup(line, "martlet stop --data-dir=own --now", check=False)
+        said = line("martlet start --data-dir=own --isolated --replicas=1 --nodes=0"
+                    " --publish=8080:30080").out
         self.assertIn("--publish has port 8080", said)
         self.assertEqual(re.findall("ingress: (.*)", said), ["https://127.0.0.1:8443"])
 

@@ -76,22 +76,22 @@ class LocalClusters(unittest.TestCase):
         self.shell(hint(self.martlet("start --name shop", check=False).err) + " --forget NO_PROXY")
         self.assertNotIn("NO_PROXY", stored.read_text())
 
-    def test_a_flag_then_the_default_then_the_context(self):
+    def test_a_flag_and_then_the_context(self):
         self.start("shop", SIMULATED)
-        self.addCleanup(self.martlet, "stop", cwd=self.project)
-        ready = self.martlet("start --store-only --replicas=1", cwd=self.project).out
+        self.addCleanup(self.martlet, "stop --data-dir .martlet", cwd=self.project)
+        ready = self.martlet("start --data-dir .martlet --store-only --replicas=1",
+                             cwd=self.project).out
         self.assertIn(":2379 ", self.shell(ready.split("next: ")[1]).out)
-        self.martlet("store put who local", cwd=self.project)
-        self.assertIn("using the cluster shop", self.martlet("store put who shop").err)
-        for flag, value in ("", "local"), ("--name shop", "shop"):
+        self.martlet("store put who local --data-dir .martlet", cwd=self.project)
+        self.martlet("store put who shop", cwd=self.project)
+        for flag, value in ("--data-dir .martlet", "local"), ("--name shop", "shop"), ("", "shop"):
             self.assertEqual(self.martlet(f"store get who {flag}", cwd=self.project).out,
                              f"who\n{value}\n")
         for command in ("store del who", "store compact 2", "image remove a",
                         "store recover --force-new-cluster", "backup restore -n default --yes"):
             self.assertIn("add --name shop", self.martlet(command, check=False).err)
         self.assertEqual(self.martlet("store del who --name shop").out, "1\n")
-        applied = self.martlet("apply -f -", input=json.dumps(resource("ConfigMap", "a")))
-        self.assertIn("using the cluster shop at", applied.err)
+        self.martlet("apply -f -", input=json.dumps(resource("ConfigMap", "a")))
         for command in ("history cm/a", "certificate list", "config get", "backup save saved",
                         "backup verify saved", "support-bundle bundle"):
             self.martlet(f"{command} --name shop", variables={"KUBECONFIG": "/dev/null"})
@@ -155,50 +155,67 @@ class LocalClusters(unittest.TestCase):
             self.assertFalse((self.clusters / "shop").exists())
 
     def test_a_kubectl_without_a_context_is_told_what_to_do(self):
-        self.addCleanup(self.martlet, "stop", cwd=self.project)
-        self.martlet(f"start {PROCESS}", cwd=self.project)
+        self.addCleanup(self.martlet, "stop default")
+        self.martlet(f"start {PROCESS}")
+        (self.home / ".kube/config").unlink()
         lost = self.shell("kubectl get nodes", check=False).err.splitlines()[-1]
         self.assertIn("has reached Martlet's ingress", lost)
         self.assertRegex(self.shell("curl -s localhost:8080/api").out, "^404 ")
-        self.martlet(hint(lost).removeprefix("martlet "), cwd=self.project)
+        self.martlet(hint(lost).removeprefix("martlet ").replace("NAME", "default"))
         self.assertIn("node-1", self.shell("kubectl get nodes").out)
 
-    def test_a_host_and_a_context_with_different_clusters(self):
+    def test_the_context_and_then_the_host(self):
+        def stopped():
+            return self.martlet("stop").out.splitlines()[-1]
+
         mount_empty("/var/lib")
         self.addCleanup(run, ["umount", "--lazy", "/var/lib"])
+        self.addCleanup(self.martlet, "stop --data-dir /var/lib/martlet")
         self.martlet(f"start --data-dir /var/lib/martlet {SIMULATED}")
-        self.martlet("stop --data-dir /var/lib/martlet")
-        self.assertNotIn("using the", self.martlet("backup save alone.backup").err)
-        self.start("shop", SIMULATED)
-        self.assertIn("using the cluster in /var/lib/martlet, not the current context shop;"
-                      " for that, add --name shop", self.martlet("backup save beside.backup").err)
-        self.assertNotIn("using the", self.martlet("backup save --name shop shop.backup").err)
+        self.martlet("apply -f -", input=json.dumps(resource("ConfigMap", "a")))
+        self.martlet("history cm/a --data-dir /var/lib/martlet")
+        # The host's own context does not stand in the way of a command that deletes.
+        self.martlet("kubeconfig --merge")
+        self.assertEqual(self.martlet("store del absent").out, "0\n")
 
-    def test_a_folder_and_a_context_with_different_clusters(self):
+        self.start("shop", SIMULATED)
+        self.assertIn("add --name shop", self.martlet("store del a", check=False).err)
+        self.assertIn("clusters/shop", stopped())
+        self.shell("kubectl config set-cluster far --server https://127.0.0.1:9 &&"
+                   " kubectl config set-context far --cluster far && kubectl config use-context far")
+        self.assertIn("stopped the cluster in /var/lib/martlet", stopped())
+
+    def test_the_working_directory_does_not_decide(self):
         def here(words, **options):
             return self.martlet(words, cwd=self.project, **options)
 
-        self.assertNotIn("still points", self.start("shop", SIMULATED).err)
         self.addCleanup(here, "stop --data-dir .martlet", check=False)
-        started = here(f"start {SIMULATED}").err
-        self.assertIn("kubectl still points to the context shop", started)
-        self.assertIn("not the current context shop", here("store status").err)
-        self.assertIn("using the cluster shop at", here("changes").err)
-        self.assertIn("pass --yes", here("delete", check=False, input="").err)
-        self.assertIn("say which cluster", here("delete --yes", check=False).err)
-        self.shell(hint(started))
-        self.assertNotIn("using the", here("store status").err + here("changes").err)
+        here(f"start --data-dir .martlet {SIMULATED}")
+        for command in "status", "stop", "store status", "image list", "reset", "kubeconfig":
+            self.assertIn("there is no current context", here(command, check=False).err)
+        self.assertIn("no kubeconfig found", here("changes", check=False).err)
+        self.assertIn("name one", here("delete --yes", check=False).err)
+        here("apply -f - --data-dir .martlet", input=json.dumps(resource("ConfigMap", "old")))
 
+        self.addCleanup(here, "delete default", check=False)
+        self.assertIn("--data-dir .martlet", here(f"start {SIMULATED}").err)
+        self.assertNotIn(".martlet", here("start").err)
+        self.assertEqual(self.shell("kubectl config current-context").out, "default\n")
+        self.assertNotIn("old", self.shell("kubectl get configmaps").out)
+        self.assertIn("clusters/default", here("stop").out)
+
+        here("kubeconfig --merge --data-dir .martlet")
+        self.shell("kubectl get configmap old")
         notes = self.project / ".martlet/notes"
         notes.touch()
-        for flags, cause in [("--yes", "yours: notes;"), ("--data-dir .", "holds no cluster"),
-                             ("--data-dir ''", "is empty"), ("shop --data-dir .", "name one")]:
+        for flags, cause in [("--data-dir .martlet", "yours: notes;"),
+                             ("--data-dir .", "holds no cluster"), ("--data-dir ''", "is empty"),
+                             ("shop --data-dir .", "name one")]:
             self.assertIn(cause, here(f"delete {flags}", check=False).err)
         notes.unlink()
-        here("delete --yes")
+        here("delete --data-dir .martlet")
         self.assertEqual(list(self.project.iterdir()), [])
-        self.assertEqual(self.shell("kubectl config get-contexts -o name").out, "shop\n")
-        self.assertIn("name one", here("delete", check=False).err)
+        self.assertEqual(self.shell("kubectl config get-contexts -o name").out, "default\n")
 
     def test_pods_reach_the_ingress_and_a_restart_keeps_its_port(self):
         url = re.search(r"ingress: (\S+)", self.start("shop", PROCESS).out)[1]
@@ -291,17 +308,14 @@ class LocalClusters(unittest.TestCase):
         sudo.write_text('#!/bin/sh\nSUDO_UID=4100 exec "$@"\n')
         sudo.chmod(0o755)
         as_ann = {"variables": {"SUDO_UID": "4100"}}
-        self.addCleanup(self.martlet, "stop", cwd=self.project)
-        started = self.martlet(f"start {SIMULATED}", cwd=self.project, **as_ann)
+        self.addCleanup(self.martlet, "stop --data-dir data", cwd=self.project)
+        started = self.martlet(f"start --data-dir data {SIMULATED}", cwd=self.project, **as_ann)
         steps = [*re.findall("(?:sign in with|next): (.*)", started.out), hint(started.err)]
         for step, answer in zip(steps, ["code=", "node-1", "has the context"], strict=True):
             self.assertRegex(step, "^sudo ")
             self.assertIn(answer, self.shell(step).out)
         for command in "changes", "store status":
             self.martlet(command, **as_ann)
-        self.martlet("start", cwd=self.project, **as_ann)
-        ignored = self.project / ".dockerignore"
-        self.assertEqual((ignored.read_text(), ignored.stat().st_uid), (".martlet\n", 4100))
 
     def test_version_suggestions_and_groups(self):
         typo = self.martlet("verison", check=False)

@@ -57,9 +57,13 @@ class NamedClusters(unittest.TestCase):
                          ["https://127.0.0.1:6463", "https://127.0.0.1:6473"])
         self.kubectl("--context=web", "create", "namespace", "only-web")
         self.assertNotIn("only-web", self.kubectl("--context=martlet-shop", "get", "namespaces"))
-        self.martlet("status", "--name=web", cwd="/")
-        self.assertEqual(self.martlet("kubeconfig", "--name=shop").out,
-                         (self.clusters / "shop/kubeconfig").read_text())
+        for name in "web", "shop":
+            for choice in name, f"--name={name}", f"--data-dir={self.clusters / name}":
+                self.assertEqual(self.martlet("kubeconfig", choice).out,
+                                 (self.clusters / name / "kubeconfig").read_text())
+                link = self.martlet("dashboard", choice, "--no-browser").out
+                self.assertIn(self.listed()[name][3] + "/dashboard/", link)
+        self.martlet("status", "web", cwd="/")
         for command in ["list"], ["import", "-"]:
             done = self.martlet("image", *command, "--name=web", input="x", check=False)
             self.assertIn("process runtime", done.err)
@@ -71,6 +75,13 @@ class NamedClusters(unittest.TestCase):
                 (["delete", "other"], "no cluster named"),
                 (["stop", "--name=other"], "no cluster named"),
                 (["kubeconfig", "--name=other"], "no cluster named"),
+                *(([command, "other"], "no cluster named")
+                  for command in ("status", "dashboard", "kubeconfig")),
+                *(([command, "web", "--name=shop"], "does not go with")
+                  for command in ("status", "dashboard", "kubeconfig")),
+                (["why", "--data-dir=d", "--context=web"], "does not go with"),
+                (["status", "--data-dir="], "is empty"),
+                (["delete", "--yes"], "name one cluster"),
                 (["image", "import", "-", "--name=other"], "no cluster named"),
                 (["start", "--name=x", "--data-dir=d"], "does not go with"),
                 (["start", "--name=x", "--nodes=99"], "--nodes"),
@@ -121,15 +132,13 @@ class NamedClusters(unittest.TestCase):
     def test_6_git_stages_no_key(self):
         project = self.home / "project"
         run(["git", "init", "-q", str(project)])
-        self.addCleanup(self.martlet, "stop", cwd=project)
-        self.martlet("start", *SIMULATED, cwd=project)
+        self.addCleanup(self.martlet, "stop", "--data-dir=own", cwd=project)
+        self.martlet("start", "--data-dir=own", *SIMULATED, cwd=project)
         self.assertEqual(run(["git", "status", "--porcelain"], cwd=project).out, "")
-        # The user's kubeconfig has no current context, so that of the folder counts.
-        self.martlet("changes", cwd=project)
         (project / "data").mkdir()
         (project / "data/notes").touch()
         self.addCleanup(self.martlet, "stop", "--data-dir=data", cwd=project)
-        self.martlet("stop", cwd=project)
+        self.martlet("stop", "--data-dir=own", cwd=project)
         self.martlet("start", "--data-dir=data", *SIMULATED, cwd=project)
         listed = run(["git", "ls-files", "--others", "--exclude-standard"], cwd=project).out.split()
         self.assertIn("data/notes", listed)

@@ -240,9 +240,11 @@ class Deletions(unittest.TestCase):
             return subprocess.run(
                 ["unshare", "--mount", "sh", "-c", script, "sh", MARTLET, "reset", "--delete-data",
                  *flags], stdin=terminal, capture_output=True, text=True, timeout=60,
-                cwd=self.folder, check=False)
+                cwd=self.folder, env={**os.environ, "HOME": str(self.folder), "KUBECONFIG": ""},
+                check=False)
 
-        self.assertIn(f"--data-dir {self.data} or --data-dir /var/lib/martlet", reset().stderr)
+        self.assertNotIn(str(self.data), (ignoring := reset(answer=b"\n")).stderr)
+        self.assertIn("/var/lib/martlet", ignoring.stderr)
         declined = reset("--data-dir=.martlet", answer=b"\n")
         for text in "storage/disk, of the claim shop/orders", "inside.backup", "not confirmed":
             self.assertIn(text, declined.stderr)

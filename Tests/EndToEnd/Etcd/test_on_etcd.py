@@ -114,7 +114,8 @@ class EtcdTroubleTests(unittest.TestCase):
     def test_an_etcd_that_comes_later_is_waited_for(self):
         process = subprocess.Popen(
             [MARTLET, "up", "--data-dir", self.cluster.directory, "--replicas", "1", "--nodes",
-             "1", "--api-port", str(self.cluster.api_port), *self.cluster.flags],
+             "1", "--api-port", str(self.cluster.api_port), "--runtime=process",
+             *self.cluster.flags],
             stdout=subprocess.PIPE, stderr=subprocess.STDOUT, text=True)
         timer = threading.Timer(180, process.kill)
         timer.start()
@@ -177,7 +178,8 @@ class EtcdFlagTests(unittest.TestCase):
         etcd.start()
         process = subprocess.Popen(
             [MARTLET, "up", "--data-dir", etcd.path("data"), "--replicas", "1", "--api-port",
-             str(free_ports(1)), "--store-endpoints", etcd.url, *other.martlet_flags[2:]],
+             str(free_ports(1)), "--runtime=process", "--store-endpoints", etcd.url,
+             *other.martlet_flags[2:]],
             stdout=subprocess.PIPE, stderr=subprocess.STDOUT, text=True)
         timer = threading.Timer(180, process.kill)
         timer.start()

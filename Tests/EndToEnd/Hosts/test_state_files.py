@@ -10,7 +10,7 @@ import tempfile
 import unittest
 
 from certificates import Maker
-from cluster import KUBECTL, MARTLET, is_gone, run, wait_for
+from cluster import KUBECTL, command_for, is_gone, run, wait_for
 from hosts import Lan
 from images import Image, require_containerd
 from network import require_isolated_root
@@ -37,13 +37,13 @@ class StateFiles(unittest.TestCase):
     def setUp(self):
         require_isolated_root()
         self.folder = pathlib.Path(self.enterContext(tempfile.TemporaryDirectory()))
-        self.data = self.folder / ".martlet"
+        self.data = self.folder / "data"
         self.addCleanup(self.martlet, "stop", "--now", check=False)
 
     def martlet(self, *arguments, check=True):
         environment = {**os.environ, "HOME": str(self.folder), "KUBECONFIG": "", "SUDO_UID": ""}
-        return run([MARTLET, *arguments], cwd=self.folder, env=environment, timeout=180,
-                   check=check)
+        return run(command_for(self.folder / "data", arguments), cwd=self.folder, env=environment,
+                   timeout=180, check=check)
 
     def kubectl(self, *arguments, **options):
         return run([KUBECTL, f"--kubeconfig={self.data}/kubeconfig", *arguments], **options).out

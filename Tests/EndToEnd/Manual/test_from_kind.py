@@ -269,7 +269,6 @@ class FromKind(unittest.TestCase):
         started = self.line("martlet start --kind-config - --replicas 1",
                             input=WITH_REGISTRY.replace("LOCAL", local))
         self.assertIn("the image is not used", started.err)
-        self.line("martlet kubeconfig --merge")
         for name, host, kind in ("shop", local, "ClusterIP"), ("blog", "hub.test", "LoadBalancer"):
             registry.push(f"{name}:1", Image({"/w/index.html": name}, Cmd=["httpd", "-fh", "/w"]))
             self.line(f"kubectl create deployment {name} --image {host}/{name}:1")
@@ -281,8 +280,8 @@ class FromKind(unittest.TestCase):
         wait_for("a pod's request", lambda: self.line(ask).out == "shop")
         self.line("kubectl create -f -", input=json.dumps(FOREIGN_CLASS))
         answers("blog")
-        self.line("martlet delete --yes")
-        self.assertFalse((self.user.home / ".martlet").exists())
+        self.line("martlet delete default --yes")
+        self.assertNotIn("default", self.line("martlet list").out)
 
     def test_a_piped_file_is_read_once(self):
         start = "martlet start --kind-config - --runtime simulated --replicas 1"

@@ -47,10 +47,11 @@ class RunbookTests(unittest.TestCase):
         self.cluster.close()
 
     def begin(self, *flags, replicas=3):
-        """A cluster in `.martlet` of a folder of its own, with a few keys."""
+        """A cluster in the place of `default`, below a home of its own, with a few keys."""
         self.cluster = Cluster(nodes=0, replicas=replicas, flags=["--store-only", *flags])
         self.folder = self.cluster.scratch
-        self.cluster.directory = self.folder + "/.martlet"
+        self.cluster.directory = f"{self.folder}/{CLUSTERS}/default"
+        os.makedirs(os.path.dirname(self.cluster.directory))
         os.makedirs(self.folder + "/bin")
         for program in (MARTLET, DUMP, ETCDCTL):
             os.symlink(program, f"{self.folder}/bin/{os.path.basename(program)}")
@@ -84,7 +85,8 @@ class RunbookTests(unittest.TestCase):
         return run(["bash", "-c", line], check=False, env=self.environment(), cwd=self.folder)
 
     def environment(self):
-        return {**os.environ, "PATH": f"{self.folder}/bin:{os.environ['PATH']}"}
+        return {**os.environ, "PATH": f"{self.folder}/bin:{os.environ['PATH']}",
+                "HOME": self.folder, "DATA": self.cluster.directory}
 
     def with_own_ports(self, line):
         """The ports of this test instead of those that `martlet up` chooses."""
@@ -108,7 +110,7 @@ class RunbookTests(unittest.TestCase):
             except AssertionError as error:
                 raise AssertionError(f"$ {line}\n{open(terminal).read()}") from error
 
-    def get(self, key, directory=".martlet"):
+    def get(self, key, directory):
         return self.bash(f"martlet store get --data-dir {directory} {key} --print-value-only").out
 
     def test_a_time(self):

@@ -14,6 +14,8 @@ from cluster import BINARIES, ETCDCTL, KUBECTL, MARTLET, ROOT, Cluster, free_por
 from etcd import WHEEL, Etcd
 from images import require_containerd
 
+DEFAULT = ".local/share/martlet/clusters/default"
+
 # Lines that this test does not run: why, and what stands where that shows it.
 NOT_RUN = {
     "apt-get install -y etcd-client # etcdctl, if not installed":
@@ -29,13 +31,13 @@ NOT_RUN = {
 
 # All other lines, and a pattern of what they answer with exit code 0.
 ANSWERS = {
-    "tools/up --runtime containerd --nodes 2":
+    "tools/up --nodes 2":
         "^ready: 3 replicas, 2 nodes; next: ",
-    'export PATH="$PWD/.build/release:$PATH" KUBECONFIG="$PWD/.martlet/kubeconfig"':
-        r"\A\Z",
+    'export PATH="$PWD/.build/release:$PATH" DATA=~/.local/share/martlet/clusters/default': r"\A\Z",
+    'export KUBECONFIG="$DATA/kubeconfig"': r"\A\Z",
 
-    "alias e='etcdctl --endpoints https://127.0.0.1:2379 --cacert .martlet/pki/ca.crt"
-    " --cert .martlet/pki/client.crt --key .martlet/pki/client.key'": r"\A\Z",
+    "alias e='etcdctl --endpoints https://127.0.0.1:2379 --cacert $DATA/pki/ca.crt"
+    " --cert $DATA/pki/client.crt --key $DATA/pki/client.key'": r"\A\Z",
     "e put greeting hello": r"\AOK\n\Z",
     "e get greeting": r"\Agreeting\nhello\n\Z",
     "e get --prefix /registry --keys-only": "^/registry/minions/node-1$.*^/registry/namespaces/default$",
@@ -44,7 +46,7 @@ ANSWERS = {
     "martlet store put greeting again # the same without etcdctl": r"\AOK\n\Z",
     "martlet store get greeting": r"\Agreeting\nagain\n\Z",
     "martlet store status": r"^ENDPOINT .*replica-1 .*replica-2 .*replica-3 ",
-    "curl --cacert .martlet/pki/ca.crt --cert .martlet/pki/client.crt --key .martlet/pki/client.key"
+    "curl --cacert $DATA/pki/ca.crt --cert $DATA/pki/client.crt --key $DATA/pki/client.key"
     " https://127.0.0.1:2379/v3/kv/range -d '{\"key\": \"Z3JlZXRpbmc=\"}' # etcd's JSON gateway":
         '"kvs":.*"key":"Z3JlZXRpbmc=".*"value":"YWdhaW4="',
     "e user add root:secret && e user grant-role root root && e auth enable":
@@ -53,19 +55,19 @@ ANSWERS = {
     "martlet store get greeting --user root:secret": r"\Agreeting\nagain\n\Z",
     "e --user root:secret auth disable": "^Authentication Disabled$",
 
-    "martlet-dump .martlet/replica-1 stat": r"^ +revision +\d+$.*^/registry/namespaces/ +4 ",
-    "martlet-dump .martlet/replica-1 keys /registry/": r"^REVISION .* /registry/namespaces/default$",
-    "martlet-dump .martlet/replica-1 get /registry/namespaces/default": '"kind": "Namespace"',
-    "martlet-dump .martlet/replica-1 history /registry/minions/node-1": r"^REVISION .*^ +\d+ +put ",
+    "martlet-dump $DATA/replica-1 stat": r"^ +revision +\d+$.*^/registry/namespaces/ +4 ",
+    "martlet-dump $DATA/replica-1 keys /registry/": r"^REVISION .* /registry/namespaces/default$",
+    "martlet-dump $DATA/replica-1 get /registry/namespaces/default": '"kind": "Namespace"',
+    "martlet-dump $DATA/replica-1 history /registry/minions/node-1": r"^REVISION .*^ +\d+ +put ",
     # Atomic, because backtracking over twenty repetitions takes minutes.
-    "martlet-dump .martlet/replica-1 log --type commit --limit 20": r"\A(?>.*?commit put /){20}",
-    "martlet-dump .martlet/replica-1 log --key greeting": r"(put greeting \(5 bytes\).*){2}",
-    "martlet-dump .martlet/replica-1 diff 2 20": r"^\d+ added, \d+ changed, \d+ removed$",
-    "martlet-dump .martlet/replica-1 hash # equal on replicas that agree":
+    "martlet-dump $DATA/replica-1 log --type commit --limit 20": r"\A(?>.*?commit put /){20}",
+    "martlet-dump $DATA/replica-1 log --key greeting": r"(put greeting \(5 bytes\).*){2}",
+    "martlet-dump $DATA/replica-1 diff 2 20": r"^\d+ added, \d+ changed, \d+ removed$",
+    "martlet-dump $DATA/replica-1 hash # equal on replicas that agree":
         r"\A[0-9a-f]{16}  revision \d+, \d+ keys\n\Z",
-    "martlet-dump .martlet/replica-1 export /registry/namespaces/": '("mod_revision".*){4}',
-    "martlet-dump .martlet/replica-1 verify # exit 0 clean, 1 damage, 2 unreadable": "no damage",
-    "martlet-dump .martlet/replica-1 repair saved --yes # salvage intact data into `saved`":
+    "martlet-dump $DATA/replica-1 export /registry/namespaces/": '("mod_revision".*){4}',
+    "martlet-dump $DATA/replica-1 verify # exit 0 clean, 1 damage, 2 unreadable": "no damage",
+    "martlet-dump $DATA/replica-1 repair saved --yes # salvage intact data into `saved`":
         r"lost changes +0$.*saved/repaired\.snapshot",
 
     "martlet store snapshot save backup.snapshot": r"^saved revision \d+, .* to backup\.snapshot$",
@@ -76,20 +78,20 @@ ANSWERS = {
         r"^restored revision \d+ for 3 replicas; next: ",
     "martlet up --snapshot-every 6h --snapshot-keep 10 --archive":
         "^ready: 3 replicas, 2 nodes; next: ",
-    "martlet store snapshot restore .martlet/snapshots --data-dir then"
-    " --to-time 2026-11-22T21:52:54Z": r"^from \.martlet/snapshots/\S+, and \d+ entries.*^restored ",
-    "martlet store snapshot restore .martlet/snapshots --data-dir older --to-revision 1000":
-        r"^from \.martlet/snapshots/\S+, and \d+ entries.*^restored ",
+    "martlet store snapshot restore $DATA/snapshots --data-dir then"
+    " --to-time 2026-11-22T21:52:54Z": r"^from \S+/default/snapshots/\S+, and \d+ entries.*^restored ",
+    "martlet store snapshot restore $DATA/snapshots --data-dir older --to-revision 1000":
+        r"^from \S+/default/snapshots/\S+, and \d+ entries.*^restored ",
     "martlet store import etcd-snapshot.db --data-dir moved # from `etcdctl snapshot save`":
         r"^imported revision \d+: ",
     "martlet store export for-etcd.db # for `etcdutl snapshot restore`":
         r"^exported revision \d+, .* to for-etcd\.db$",
 
-    'kill -9 "$(cat .martlet/replica-1.pid)" # it is restarted and catches up': r"\A\Z",
+    'kill -9 "$(cat $DATA/replica-1.pid)" # it is restarted and catches up': r"\A\Z",
     "kubectl --context martlet-2 get pods # any API server will do": "No resources found",
 
-    "rm -rf .martlet/replica-2 # running or stopped": r"\A\Z",
-    "martlet store member replace 2 # it does not vote until it is rebuilt":
+    "rm -rf $DATA/replica-2 # running or stopped": r"\A\Z",
+    "martlet store member replace 2 --name default # it does not vote until it is rebuilt":
         "^replica-2 is rebuilt; ",
 
     "martlet up --data-dir on-etcd --store-endpoints https://10.0.0.1:2379,https://10.0.0.2:2379"
@@ -203,13 +205,13 @@ class StoryTests(unittest.TestCase):
         os.symlink(BINARIES, cls.folder + "/.build/release")
         os.symlink(ROOT / "examples", cls.folder + "/examples")
         cls.environment = {name: value for name, value in os.environ.items()
-                           if not name.startswith(("ETCDCTL_", "KUBECONFIG"))}
+                           if not name.startswith(("ETCDCTL_", "KUBECONFIG", "XDG_DATA_HOME", "SUDO_UID"))}
         cls.environment |= {"HOME": cls.folder, "PATH": f"{cls.folder}/bin:{os.environ['PATH']}"}
         # What the second terminal remembers.
         cls.session = "shopt -s expand_aliases\n"
         cls.clusters, cls.terminals = {}, []
 
-    def cluster(self, directory=".martlet"):
+    def cluster(self, directory=DEFAULT):
         """The cluster of a folder, with ports of its own."""
         if directory not in self.clusters:
             found = Cluster(directory=f"{self.folder}/{directory}")
@@ -263,7 +265,7 @@ class StoryTests(unittest.TestCase):
         line = re.sub(r" +#.*| +--(store|api)-port \d+", "", line)
         # test_packages shows that tools/up runs this.
         line = re.sub("^tools/up", ".build/release/martlet up", line)
-        cluster = self.cluster((re.findall(r"--data-dir (\S+)", line) or [".martlet"])[0])
+        cluster = self.cluster((re.findall(r"--data-dir (\S+)", line) or [DEFAULT])[0])
         line += f" --store-port {cluster.store_port} --api-port {cluster.api_port}"
         self.terminals.append(f"{self.folder}/terminal-{len(self.terminals)}")
         with open(self.terminals[-1], "w") as out:
@@ -307,13 +309,13 @@ class StoryTests(unittest.TestCase):
 
     def test_4_look_inside(self):
         answered = self.paste("Read a replica's files", 0)
-        of_one = answered["martlet-dump .martlet/replica-1 hash # equal on replicas that agree"]
+        of_one = answered["martlet-dump $DATA/replica-1 hash # equal on replicas that agree"]
         revision = re.search(r"revision (\d+)", of_one).group(1)
         for number in (2, 3):
             wait_for(f"replica {number} agrees", lambda: self.bash(
-                f"martlet-dump .martlet/replica-{number} hash --revision {revision}").out == of_one)
+                f"martlet-dump $DATA/replica-{number} hash --revision {revision}").out == of_one)
         self.assertEqual(self.bash("martlet store snapshot verify saved/repaired.snapshot").code, 0)
-        out = self.bash("martlet-dump .martlet/replica-1 stat --json").out
+        out = self.bash("martlet-dump $DATA/replica-1 stat --json").out
         self.assertIn("/registry/namespaces/", [json.loads(line).get("prefix")
                                                 for line in out.splitlines()])
 
@@ -341,11 +343,11 @@ class StoryTests(unittest.TestCase):
         self.assertEqual(self.cluster().stop(), 0)
         self.assertEqual(len(pids), 6)
         self.assertTrue(all(map(is_gone, pids)))
-        self.assertEqual(self.bash("martlet-dump .martlet/replica-1 verify").code, 0)
+        self.assertEqual(self.bash("martlet-dump $DATA/replica-1 verify").code, 0)
         goals = {"2026-11-22T21:52:54Z": None, "--to-revision 1000": None}
 
         def write():
-            self.assertEqual(self.greeting(".martlet"), "again\n")
+            self.assertEqual(self.greeting("$DATA"), "again\n")
             for value in ("earlier", "later", "latest"):
                 self.bash(f"martlet store put greeting {value}")
                 time.sleep(0.01)
@@ -353,7 +355,7 @@ class StoryTests(unittest.TestCase):
             goals["--to-revision 1000"] = f"--to-revision {found['mod_revision'] - 1}"
 
             def times(folder):
-                out = self.bash(f"martlet-dump .martlet/{folder} log --key greeting").out
+                out = self.bash(f"martlet-dump $DATA/{folder} log --key greeting").out
                 return re.findall(r" (\d{4}-\S+Z) .* put greeting", out)
             earlier, _, latest = times("replica-1")[-3:]
             wait_for("the archive has it", lambda: latest in times("snapshots"))
@@ -395,7 +397,7 @@ class StoryTests(unittest.TestCase):
         self.paste("Replace a lost disk", 0)
         wait_for("all vote", lambda: self.bash("martlet store member list").out.count("false") == 3)
         wait_for("it has everything", lambda: "latest" in self.bash(
-            "martlet-dump .martlet/replica-2 get greeting").out)
+            "martlet-dump $DATA/replica-2 get greeting").out)
 
     def test_9_on_your_etcd(self):
         self.assertEqual(self.cluster().stop(), 0)

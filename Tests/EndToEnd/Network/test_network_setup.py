@@ -21,7 +21,8 @@ class NetworkSetup(unittest.TestCase):
         return cluster
 
     def refusal(self, cluster, *flags):
-        done = run([MARTLET, "up", "--data-dir", cluster.directory, *flags], check=False)
+        done = run([MARTLET, "up", "--data-dir", cluster.directory, *cluster.runtime_flags(),
+                    *flags], check=False)
         self.assertNotEqual(done.code, 0)
         return done.err
 

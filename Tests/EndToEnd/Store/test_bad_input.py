@@ -27,8 +27,8 @@ class BeforeStartTests(unittest.TestCase):
 
     def up(self, *flags, directory=None):
         return run([MARTLET, "up", "--data-dir", directory or self.scratch + "/data",
-                    "--store-port", str(self.port), "--api-port", str(self.port + 3), *flags],
-                   check=False, timeout=30)
+                    "--store-port", str(self.port), "--api-port", str(self.port + 3),
+                    "--runtime=process", *flags], check=False, timeout=30)
 
     def test_port_in_use_is_named(self):
         with socket.socket() as taken:

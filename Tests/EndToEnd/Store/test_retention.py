@@ -4,6 +4,7 @@ import base64
 import os
 import pathlib
 import shutil
+import tempfile
 import unittest
 
 from api_client import Client
@@ -119,4 +120,6 @@ class RetentionTests(unittest.TestCase):
             (["--history-retention=1h", "--store-endpoints=http://127.0.0.1:1"],
              "--store-compaction-interval"),
         ]:
-            self.assertIn(message, run([MARTLET, "up", *flags], check=False).err)
+            with tempfile.TemporaryDirectory() as folder:
+                done = run([MARTLET, "up", "--data-dir", folder, *flags], check=False)
+            self.assertIn(message, done.err)

@@ -69,7 +69,7 @@ class World(unittest.TestCase):
 class Up(World):
     def test_a_bare_debian_gets_what_it_lacks(self):
         self.commands(DEBIAN)
-        self.assertIn("started up --runtime containerd", self.up("--runtime", "containerd").out)
+        self.assertIn("started up --nodes 2", self.up("--nodes", "2").out)
         self.assertLessEqual({"busybox-static", "containerd", "libre2-dev"}, self.installations())
         self.assertNotIn("liblmdb-dev", self.installations())
 
@@ -117,13 +117,13 @@ class Up(World):
 
     def test_another_system_is_told_what_it_needs(self):
         self.commands({"pkg-config": '[ "$2" != re2 ]', "busybox": "", "ip": "", "iptables": ""})
-        done = self.up()
+        done = self.up("--runtime=process")
         self.assertEqual((done.code, done.out), (1, ""))
         for line in "library re2 (Debian's libre2-dev)", "program nft ", "program conntrack ":
             self.assertIn(line, done.err)
         self.assertNotRegex(done.err, "lmdb|apt-get")
         self.commands({"pkg-config": "", "nft": "", "conntrack": ""})
-        self.assertIn("started up", self.up().out)
+        self.assertIn("started up", self.up("--runtime=process").out)
 
 
 class NamedUp(World):
