@@ -182,7 +182,8 @@ class LocalClusters(unittest.TestCase):
         self.assertIn("add --name shop", self.martlet("store del a", check=False).err)
         self.assertIn("clusters/shop", stopped())
         self.shell("kubectl config set-cluster far --server https://127.0.0.1:9 &&"
-                   " kubectl config set-context far --cluster far && kubectl config use-context far")
+                   " kubectl config set-context far --cluster far &&"
+                   " kubectl config use-context far")
         self.assertIn("stopped the cluster in /var/lib/martlet", stopped())
 
     def test_the_working_directory_does_not_decide(self):
