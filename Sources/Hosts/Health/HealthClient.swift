@@ -9,8 +9,6 @@ import NIOPosix
 
 /// A joined host's questions to the `HealthExaminer` of its servers.
 package struct HealthClient: Sendable {
-    package static let tooOld: String = "its server runs release 0.4 or earlier"
-
     private let servers: KnownServers
     private let tls: TLSClientOptions
     private let channel: GRPCChannel?
@@ -22,13 +20,12 @@ package struct HealthClient: Sendable {
         self.channel = channel
     }
 
-    /// What each server says. The report is nil if the server's release has none.
-    package func reports() async -> [(server: ServerAddress, Result<HealthReport?, any Error>)] {
+    /// What each server says.
+    package func reports() async -> [(server: ServerAddress, Result<HealthReport, any Error>)] {
         await askEach(servers.all) { try await Self.ask(.report, on: $0, seconds: 20) }
     }
 
-    /// Nil if the server's release names none.
-    func peers() async throws -> [ProbePeer]? {
+    func peers() async throws -> [ProbePeer] {
         guard let connection = await channel?.currentConnection() else {
             throw HostError("no server answers")
         }
@@ -49,15 +46,13 @@ package struct HealthClient: Sendable {
     }
 
     private static func clock(on connection: HTTPClientConnection) async throws
-        -> ClockWatch.Reading?
+        -> ClockWatch.Reading
     {
         let sent = WallTime.now()
-        let answer: HealthExaminer.Time? = try await ask(.time, on: connection)
-        return answer.map {
-            ClockWatch.Reading(
-                server: $0.server, time: WallTime(microseconds: $0.microseconds), sent: sent,
-                received: .now())
-        }
+        let answer: HealthExaminer.Time = try await ask(.time, on: connection)
+        return ClockWatch.Reading(
+            server: answer.server, time: WallTime(microseconds: answer.microseconds), sent: sent,
+            received: .now())
     }
 
     /// Asks all at once. The answers are sorted by the servers' names.
@@ -84,11 +79,9 @@ package struct HealthClient: Sendable {
 
     private static func ask<Answer: Decodable>(
         _ route: HealthExaminer.Route, on connection: HTTPClientConnection, seconds: Int = 3
-    ) async throws -> Answer? {
+    ) async throws -> Answer {
         let response = try await KubernetesClient(connection, within: .seconds(seconds))
             .send(HTTPClientRequest(target: route.rawValue), [])
-        // An earlier release takes it for a path of the API, which no node may read.
-        if [403, 404].contains(response.status) { return nil }
         guard response.status == 200 else {
             throw HostError("HTTP status \(response.status)")
         }

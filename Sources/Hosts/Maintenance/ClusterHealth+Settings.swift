@@ -14,8 +14,12 @@ extension ClusterHealth {
         return lines.isEmpty ? "the same on all servers" : lines.joined(separator: "; ")
     }
 
+    /// Fails for a host that is too old.
     static func releases(of nodes: [CoreV1.Node], _ hostFiles: StoredHost) async throws -> String {
         let cluster = try SettingsAdministration(hostFiles)
-        return HostReleases.summary(nodes, witnesses: try await cluster.witnessReleases())
+        let witnesses: [String: String] = try await cluster.witnessReleases()
+        let refusals: [String] = HostReleases.refusals(nodes, witnesses: witnesses)
+        guard refusals.isEmpty else { throw HostError(refusals.prefix(10).joined(separator: "; ")) }
+        return HostReleases.summary(nodes, witnesses: witnesses)
     }
 }

@@ -10,16 +10,16 @@ package struct ServerReports {
     private var answering: Int = 0
 
     /// One without a name is the host's `--server`, which may have left the cluster.
-    package init(_ answers: [(server: ServerAddress, Result<HealthReport?, any Error>)]) {
+    package init(_ answers: [(server: ServerAddress, Result<HealthReport, any Error>)]) {
         let named = answers.filter { !$0.server.name.isEmpty }
         for (server, answer) in named.isEmpty ? answers : named {
             let name = server.name.isEmpty ? server.description : server.name
             switch answer {
             case .success(let given):
                 answering += 1
-                if let failure = given?.failure { problems.append("\(name): \(failure)") }
-                providerProblems += (given?.providers ?? []).map { "\(name): \($0)" }
-                if let given, report == nil || report?.failure != nil { report = given }
+                if let failure = given.failure { problems.append("\(name): \(failure)") }
+                providerProblems += (given.providers ?? []).map { "\(name): \($0)" }
+                if report == nil || report?.failure != nil { report = given }
             case .failure(let error):
                 problems.append(
                     "\(name) does not answer: \(error)"
@@ -36,8 +36,7 @@ package struct ServerReports {
     }
 
     package var servers: ClusterHealth.Check? {
-        let gap = report == nil ? ", of release 0.4 or earlier: other hosts are not checked" : ""
-        return .init("servers", problems, else: "reaches " + counted(answering, "server") + gap)
+        .init("servers", problems, else: "reaches " + counted(answering, "server"))
     }
 
     /// Each server reads the providers' keys itself, so all of them are heard.

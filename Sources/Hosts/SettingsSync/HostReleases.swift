@@ -1,17 +1,16 @@
 import Basics
 import Credentials
 import HostFiles
+import NodeGate
 package import Store
 package import Views
 
 /// The release of Martlet that each host runs.
 package enum HostReleases {
     /// What an agent adds to its Node.
-    package static let annotations: [String: String] = [annotation: MartletVersion.own]
+    package static let annotations: [String: String] = [HostRelease.annotation: MartletVersion.own]
 
-    private static let annotation: String = "martlet.io/release"
     private static let witnessPrefix: Bytes = Bytes("/martlet/witnesses/".utf8)
-    private static let unreported: String = "unknown"
 
     /// Stores the release of a witness, which has no Node. Runs until the task is cancelled.
     package static func report(witness name: String, in store: any Store) async {
@@ -32,7 +31,7 @@ package enum HostReleases {
         var releases: [String: String] = [:]
         for record in try await store.records(under: witnessPrefix) {
             let name = String(decoding: record.key.dropFirst(witnessPrefix.count), as: UTF8.self)
-            releases[name] = record.value.isEmpty ? unreported : record.value.readable
+            releases[name] = record.value.readable
         }
         return releases
     }
@@ -40,7 +39,9 @@ package enum HostReleases {
     /// Each release with the first of its hosts, such as `0.5.0 on s1, s2; 0.6.0 on s3`.
     package static func summary(_ nodes: [CoreV1.Node], witnesses: [String: String]) -> String {
         var hosts: [String: [String]] = [:]
-        for (name, release) in witnesses { hosts[release, default: []].append(name) }
+        for (name, release) in witnesses {
+            hosts[release.isEmpty ? "unknown" : release, default: []].append(name)
+        }
         for node in nodes { hosts[release(of: node), default: []].append(node.metadata.name) }
         guard !hosts.isEmpty else { return "no node reports one" }
         return hosts.sorted { $0.key < $1.key }.map { release, names in
@@ -49,14 +50,21 @@ package enum HostReleases {
         }.joined(separator: "; ")
     }
 
+    /// A line for each host that is too old to run beside this one. A witness has an empty
+    /// release until it has started, so that does not count.
+    package static func refusals(_ nodes: [CoreV1.Node], witnesses: [String: String]) -> [String] {
+        let ofNodes = nodes.map { HostRelease(of: $0)?.refusal(ofHost: $0.metadata.name) }
+        let ofWitnesses = witnesses.filter { !$1.isEmpty }.map {
+            HostRelease($1).refusal(ofHost: $0)
+        }
+        return (ofNodes + ofWitnesses).compactMap { $0 }.sorted()
+    }
+
     /// For a node that is not one of Martlet's, what runs it instead.
     package static func release(of node: CoreV1.Node) -> String {
+        if let release = HostRelease(of: node) { return release.description }
         let info = node.status.nodeInfo
         if info.containerRuntimeVersion.hasPrefix("simulated:") { return "simulated" }
-        if info.kubeletVersion.isEmpty { return unreported }
-        guard info.kubeletVersion.hasSuffix("+martlet") else {
-            return "kubelet \(info.kubeletVersion.prefix(32))"
-        }
-        return node.metadata.annotations[annotation].map { String($0.prefix(32)) } ?? unreported
+        return info.kubeletVersion.isEmpty ? "unknown" : "kubelet \(info.kubeletVersion.prefix(32))"
     }
 }

@@ -21,20 +21,7 @@ struct NodePortDefaultTests {
         var settings = try directory.load().network
         settings.proxyMode = mode ?? settings.proxyMode
         try settings.write(to: directory)
-        try Files.makeDirectories(scratch.path + "/network/last-known")
         return try directory.load().network.defaultNodePortRanges.map { "\($0)" }
-    }
-
-    @Test func aHostOfRelease02KeepsItsNodePortsAtEveryStart() throws {
-        try writeAsEarlierReleases(mode: "iptables")
-        #expect(try start() == [])
-        #expect(try start(mode: .iptables) == [])
-    }
-
-    @Test func aHostThatRanRelease03KeepsAllAddresses() throws {
-        try writeAsEarlierReleases(mode: "iptables")
-        try Files.makeDirectories(scratch.path + "/network/last-known")
-        #expect(try start() == ["0.0.0.0/0", "::/0"])
     }
 
     @Test func choosingTheModeGivesItsDefault() throws {

@@ -10,7 +10,7 @@ struct ServerReportsTests {
             answers.map {
                 (
                     ServerAddress(name: $0.name, host: "192.0.2.1", port: 6443),
-                    $0.answers ? .success(nil) : .failure(HostError("refused"))
+                    $0.answers ? .success(HealthReport()) : .failure(HostError("refused"))
                 )
             }
         ).servers

@@ -19,7 +19,7 @@ struct FindingTextTests {
             "time": "2027-01-04T10:00:00Z", "relation": .string(relation),
             "objects": [object(name)],
         ]
-        json["linked"] = linked.map(JSON.bool)
+        json["linked"] = .bool(linked ?? ["input", "policy"].contains(relation))
         return json
     }
 
@@ -62,7 +62,7 @@ struct FindingTextTests {
         #expect(!text.contains("foreign"))
     }
 
-    @Test func onlyLinkedCandidatesAreListedAlsoForAnOlderServer() {
+    @Test func onlyLinkedCandidatesAreListed() {
         let all = [
             change("a", "neighbour"), change("b", "policy", linked: false),
             change("c", "unused", linked: true), change("d", "policy"), change("e", "elsewhere"),

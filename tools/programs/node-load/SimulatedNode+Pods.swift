@@ -50,7 +50,6 @@ extension SimulatedNode {
                 pod.revision = revision
                 return pod
             case .guardFailed: stored = try await read(pod.key)
-            case nil: throw LoadError(description: "the server takes no statuses")
             }
         }
         return nil

@@ -30,7 +30,7 @@ public struct ClusterDescription: Codable, Sendable {
     public var encryptsSecrets: Bool = false
     /// Empty when the servers hold the state themselves.
     public var storeEndpoints: [String] = []
-    /// Nil from a server of release 0.3.
+    /// False on an external etcd.
     public var takesWitnesses: Bool?
     /// Nil unless the cluster was restored with `--as-copy`.
     public var copyID: String?

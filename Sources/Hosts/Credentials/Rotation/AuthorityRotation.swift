@@ -90,8 +90,6 @@ package struct AuthorityRotation {
                 let found: Authorities = try await HostAdministration(hostFiles)
                     .client(of: server).ask(.authorities, true)
                 if found.serial > newest.serial { newest = found }
-            } catch let error as APIError where error.code < 500 {
-                throw HostError("\(server.name) cannot rotate; upgrade it to 0.3 (\(error))")
             } catch {
                 throw HostError("\(error); start \(server.name), or pass --skip \(server.name)")
             }

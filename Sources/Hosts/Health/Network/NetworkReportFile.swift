@@ -11,7 +11,7 @@ package import NetworkFaults
 package struct NetworkReportFile: Sendable {
     package enum Reading: Sendable, Equatable {
         case running(pid: Int32, NetworkReport)
-        /// No process stands behind a report. One of release 0.5 makes none.
+        /// No process stands behind a report.
         case absent
         /// The rest of a sentence about the process.
         case failing(String)

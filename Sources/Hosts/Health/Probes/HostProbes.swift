@@ -74,14 +74,13 @@ package final class HostProbes: Sendable {
     ) async {
         var local: [MeasuredCondition: PathWatch] = [:]
         var remote = PeerPaths()
-        // Nil while the servers name none.
-        var peers: [ProbePeer]? = []
+        var peers: [ProbePeer] = []
         for round in Int64(0)... {
             let isFailing = remote.isFailing || local.values.contains(where: \.isFailing)
             guard (try? await Task.sleep(for: .seconds(isFailing ? 1 : 10))) != nil else { return }
             // Without a server the heartbeats stand still, so paths can only heal.
             if joined != nil { do { peers = try await client.peers() } catch {} }
-            let sample = (peers ?? []).filter { network.clusterRange.contains($0.address) }
+            let sample = peers.filter { network.clusterRange.contains($0.address) }
             let probes =
                 paths.compactMap { localProbe($0)?.probe }
                 + sample.flatMap { [echo($0, bytes: 0), echo($0, bytes: $0.mtu)] }
@@ -110,9 +109,7 @@ package final class HostProbes: Sendable {
             }
             remote.record(results, now: .now())
             let problem = remote.problem(mode: joined.podNetwork, port: joined.tunnelPort)
-            let kind = MeasuredCondition.podNetwork
-            report(
-                peers == nil ? kind.unknown(HealthClient.tooOld) : kind.condition(problem: problem))
+            report(MeasuredCondition.podNetwork.condition(problem: problem))
         }
     }
 

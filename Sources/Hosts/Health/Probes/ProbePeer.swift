@@ -13,7 +13,7 @@ package struct ProbePeer: Codable, Sendable {
     /// The revision of its Lease.
     var heartbeat: Int64 = 0
 
-    /// Nil for a node that is not Ready, and for one without probes, such as those of release 0.4.
+    /// Nil for a node that is not Ready, and for one without probes.
     init?(_ node: CoreV1.Node) {
         guard node.status.conditions.contains(where: { $0.type == "Ready" && $0.status == "True" }),
             let mtu = node.metadata.annotations[Self.annotation].flatMap({ Int($0) }), mtu > 0,

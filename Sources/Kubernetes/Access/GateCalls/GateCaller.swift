@@ -6,14 +6,9 @@ public import Objects
 public import RemoteStore
 public import Store
 
-/// An agent's short calls to the node gate. Each answers nil if the server does not have it, as one
-/// of release 0.2 does not; the agent then writes the whole object.
+/// An agent's short calls to the node gate.
 public final class GateCaller: Sendable {
-    /// How long a server is taken not to have the calls.
-    private static let recheckMilliseconds: UInt64 = 60_000
-
     private let store: RemoteStore
-    private let nextAttempt: Locked<MonotonicTime?> = Locked(nil)
 
     public init(_ store: RemoteStore) { self.store = store }
 
@@ -27,26 +22,24 @@ public final class GateCaller: Sendable {
     }
 
     /// Writes the pod's status and nothing else of it, if the pod still has its revision.
-    public func setStatus(of pod: Object) async throws(StoreError) -> CommitResponse? {
+    public func setStatus(of pod: Object) async throws(StoreError) -> CommitResponse {
         try await call(
             StatusUpdate.path,
             StatusUpdate(key: pod.key, revision: pod.revision, status: pod.status))
     }
 
     /// Renews the Lease of this Node, and answers the revision that the Node has now.
-    public func heartbeat(of node: Object) async throws(StoreError) -> Int64? {
-        let answer: Heartbeat.Answer? = try await call(Heartbeat.path, Heartbeat(nodeUID: node.uid))
-        return answer?.nodeRevision
+    public func heartbeat(of node: Object) async throws(StoreError) -> Int64 {
+        let answer: Heartbeat.Answer = try await call(Heartbeat.path, Heartbeat(nodeUID: node.uid))
+        return answer.nodeRevision
     }
 
     private func call<Answer: ProtobufDecodable & Sendable>(
         _ path: String, _ request: some ProtobufEncodable
-    ) async throws(StoreError) -> Answer? {
-        if let time = nextAttempt.withLock({ $0 }), MonotonicTime.now() < time { return nil }
-        if let answer: Answer = try await store.callIfServed(path, request.protobufBytes) {
-            return answer
+    ) async throws(StoreError) -> Answer {
+        guard let answer: Answer = try await store.callIfServed(path, request.protobufBytes) else {
+            throw StoreError(.unavailable, "the server has no node gate")
         }
-        nextAttempt.withLock { $0 = .now().advanced(milliseconds: Self.recheckMilliseconds) }
-        return nil
+        return answer
     }
 }

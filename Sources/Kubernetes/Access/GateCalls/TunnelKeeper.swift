@@ -38,7 +38,7 @@ public final class TunnelKeeper: Sendable {
         ) -> any HTTPRequestReceiver {
             if TunnelPaths.isForbidden(method: head.method, path: head.path) {
                 return AsyncHTTPHandler(bodyBytesMax: 0) { _, writer in
-                    let reason: String = "this node serves that only to servers of 0.4 or later"
+                    let reason: String = "this path is not open to a proxied request"
                     writer.respond(status: 403, body: Bytes(reason.utf8))
                 }.handle(head, stream)
             }
@@ -99,7 +99,7 @@ public final class TunnelKeeper: Sendable {
         contact?.cancel()
     }
 
-    /// The time limit finds a server that can no longer ask, such as one that went back to 0.2.
+    /// The time limit finds a server that can no longer ask.
     private func waitWhileParked(_ line: Line) async -> Need {
         let most: UInt64 = TunnelParking.millisecondsMax
         let end = MonotonicTime.now().advanced(milliseconds: .random(in: most / 2...most))
@@ -109,7 +109,7 @@ public final class TunnelKeeper: Sendable {
         return line.need.withLock { $0 }
     }
 
-    /// False if requests cannot be watched, as behind a gate of release 0.2.
+    /// False if requests cannot be watched.
     private func park(_ line: Line, for server: Bytes) async -> Bool {
         guard let now: Int64 = try? await store.range(RangeRequest(key)).revision else {
             return false

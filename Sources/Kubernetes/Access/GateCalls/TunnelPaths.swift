@@ -4,7 +4,7 @@ import Basics
 ///
 /// A user's path travels only as a GET, and only if it is on a fixed list. Martlet's own calls are
 /// POST requests under `/martlet/`. Servers check the first rule and agents the second, so either
-/// protects the calls while the other side runs an earlier release.
+/// protects the calls by itself.
 public enum TunnelPaths {
     /// What agents serve, and a kubelet's other read-only paths. A final `/` admits all below it.
     public static let proxied: [String] = [

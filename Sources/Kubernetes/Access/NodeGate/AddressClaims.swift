@@ -66,7 +66,7 @@ struct AddressClaims {
     }
 
     private func canServe(_ service: Object, on node: Object) async throws(StoreError) -> Bool {
-        // Release 0.4 takes it for a Service without endpoints.
+        // The ingress's Service has no endpoints: every host that reports its interfaces serves it.
         if IngressIdentity.isService(service) { return HardwareAddresses.of(node) != nil }
         guard Eligibility.needsEndpoint(service) else { return true }
         let slices = try await list(ObjectSelector(.endpointSlice, namespace: service.namespace))

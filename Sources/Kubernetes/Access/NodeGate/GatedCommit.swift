@@ -161,6 +161,11 @@ struct GatedCommit: Sendable {
         guard let json = try? StoredValue(value).decode() else { return nil }
         var new = Object(kind: kind, json: json)
         guard new.key == key else { return nil }
+        if kind == .node,
+            let refusal = HostRelease(of: CoreV1.Node(new))?.refusal(ofHost: client.host)
+        {
+            throw .badRequest(refusal)
+        }
         if GateClient.hasGatewayStatus(kind) {
             guard await GateClient.mayWriteStatus(of: old, pipeline.cache),
                 let write = GateClient.gatewayWrite(new, over: old)

@@ -26,7 +26,7 @@ package struct AddressPool: Sendable, Hashable, CustomStringConvertible {
     package init(_ ranges: [IPNetwork]) { self.ranges = ranges }
 
     /// Reads unicast ranges and single addresses, separated by commas or white space. A range
-    /// `first-last` becomes the fewest CIDRs that cover it, which release 0.4 can read too.
+    /// `first-last` becomes the fewest CIDRs that cover it.
     package init(parsing text: String) throws(Invalid) {
         var ranges: [IPNetwork] = []
         for item in text.split(whereSeparator: { $0 == "," || $0.isWhitespace }) {

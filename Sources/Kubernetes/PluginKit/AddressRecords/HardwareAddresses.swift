@@ -12,7 +12,7 @@ package enum HardwareAddresses {
         Set(addresses).sorted().prefix(countMax).joined(separator: ",")
     }
 
-    /// Nil if the Node reports none, as one of release 0.4.
+    /// Nil if the Node reports none.
     package static func of(_ node: Object) -> [String]? {
         node.annotation(annotation)?.split(separator: ",").prefix(countMax).map(String.init)
     }

@@ -15,7 +15,7 @@ package struct Subnets: Sendable, Hashable, CustomStringConvertible {
         self.ranges = Set(ranges).sorted { ($0.base, $0.prefixLength) < ($1.base, $1.prefixLength) }
     }
 
-    /// Nil if the Node reports none, as one of release 0.3.
+    /// Nil if the Node reports none.
     package init?(of node: Object) {
         guard let text = node.annotation(Self.annotation) else { return nil }
         self.init(

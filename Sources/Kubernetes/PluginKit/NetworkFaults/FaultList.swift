@@ -46,7 +46,7 @@ public struct FaultList: Sendable, Hashable {
     }
 
     /// What a Node reports. It is empty unless the Node is Ready and its last report included the
-    /// condition, because an agent of release 0.5 leaves an old one in place.
+    /// condition.
     public init(_ area: NetworkFault.Area, on node: CoreV1.Node) {
         let condition: CoreV1.NodeCondition? = node.currentCondition(area.rawValue)
         self.init(area, text: condition?.status == "True" ? condition?.message ?? "" : "")

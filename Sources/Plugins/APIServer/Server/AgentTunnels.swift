@@ -23,7 +23,7 @@ public final class AgentTunnels: Sendable {
 
     private struct Tunnel {
         let connection: HTTPClientConnection
-        /// It is not parked before this time. Nil while its agent is asked, or if it cannot park.
+        /// It is not parked before this time. Nil while its agent is asked.
         var keptUntil: MonotonicTime?
         var uses: Int = 0
     }
@@ -208,9 +208,7 @@ public final class AgentTunnels: Sendable {
                 state.tunnels[node] = nil
                 return true
             }
-            // An agent of release 0.2 does not know the path.
-            let isUnknown: Bool = (400..<500).contains(status ?? 0)
-            state.tunnels[node]?.keptUntil = isUnknown ? nil : Self.afterIdleTime
+            state.tunnels[node]?.keptUntil = Self.afterIdleTime
             return false
         }
         if closes { connection.close() }

@@ -52,12 +52,6 @@ extension APIServer {
 /// pod range has changed. Some of the fields are immutable for everyone else.
 struct NetworkBootstrap: Sendable {
     private static let managedBy: String = "app.kubernetes.io/managed-by"
-    /// Has the Nodes of agents up to release 0.2 under the empty key.
-    private static let oldAgents: ObjectIndex = ObjectIndex { entry in
-        guard let node = entry.transientObject, node.annotation(HostPort.servedAnnotation) == nil
-        else { return [] }
-        return CoreV1.Node(node).status.nodeInfo.kubeletVersion.hasSuffix("+martlet") ? [""] : []
-    }
 
     let bootstrap: Bootstrap
     let network: SystemNetwork
@@ -100,9 +94,6 @@ struct NetworkBootstrap: Sendable {
         guard let list = network.servers else { return nil }
         let servers: [SystemNetwork.Server]
         do {
-            let old: CachedList = try await bootstrap.service.pipeline.cache.list(
-                .node, index: Self.oldAgents, key: "", .local)
-            guard old.objects.isEmpty else { return nil }
             servers = try await list()
         } catch {
             throw .internalError("cannot list the servers: \(error)")

@@ -188,7 +188,7 @@ package struct BackupPlanner: Sendable {
         let short = catalogue.copies(in: last).filter(\.fallsShort)
         let isTorn =
             policy.mode == .consistent && short.contains { $0.record.outcome.state == .changed }
-        // A server of release 0.5 pauses no writer unless it is told to.
+        // The last backup paused no writer, so another one can do better at once.
         if isTorn, last.contents?.mode == .live { return true }
         // A backup from the future, after the clock was set back, does not hold up the next.
         let isDue = age < 0 || age >= policy.everySeconds || situation.hasFailedWriter

@@ -34,12 +34,12 @@ package struct BackupContents: Codable, Sendable, Hashable {
         package let saved: Int
         package let changed: Int
         package let missing: Int
-        /// Nil from a server of release 0.5.
+        /// Nil in a list of release 0.5.
         package let excluded: Int?
         /// The number of `BackupContents.shortfalls`, and the first lines of them.
         package let shortfalls: Int
         package let examples: [String]
-        /// Whether the backup was not meant to hold volumes. Nil from a server of release 0.6.
+        /// Whether the backup was not meant to hold volumes. Nil in a list of release 0.6.
         let omitsVolumes: Bool?
 
         /// Release 0.5 did not count a changed copy as a shortfall.
@@ -76,7 +76,7 @@ package struct BackupContents: Codable, Sendable, Hashable {
         (self.mode, self.records, self.held) = (mode, records, held)
     }
 
-    /// Gives companions to the copies whose agent has named none, as one of release 0.5 does not.
+    /// Gives companions to the copies that name none, as in a backup of release 0.5.
     ///
     /// - Parameter groups: for each pod, the subjects of its claims.
     package func linking(_ groups: [Set<String>]) -> BackupContents {

@@ -21,7 +21,7 @@ package struct VolumeOutcome: Codable, Sendable, Hashable {
         case saved, changed, missing
     }
 
-    /// An agent of release 0.3 reports nothing for each volume, and errors only after the last.
+    /// A backup of release 0.3 records nothing about each volume.
     package static let unchecked: VolumeOutcome = VolumeOutcome(
         state: .saved, remark: "release 0.3 does not check for changes")
 

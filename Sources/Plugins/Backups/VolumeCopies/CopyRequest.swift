@@ -15,9 +15,9 @@ package enum CopyRequest: Sendable, Equatable {
         fileprivate init(id: String, nodes: [String]) { (self.id, self.nodes) = (id, nodes) }
     }
 
-    /// All volumes of the node but these. An agent of release 0.5 refuses to skip any.
+    /// All volumes of the node but these.
     case all(VolumeMode, skipping: Set<String>)
-    /// The node's volumes of one namespace. Agents up to release 0.6 refuse it.
+    /// The node's volumes of one namespace.
     case namespace(Round, volumes: Set<String>)
 
     /// Names that are no DNS subdomains are left out.

@@ -10,15 +10,7 @@ package import Streams
 /// Makes each `VolumeCall` with the keys of a server's data directory. All calls block, and their
 /// errors name the node.
 package struct NodeVolumes: Sendable {
-    /// The error of a node that runs, but knows none of the calls.
-    package struct OutdatedAgent: Error, CustomStringConvertible {
-        let node: String
-
-        package var description: String { "node \(node): its agent is older than 0.5; upgrade it" }
-    }
-
-    /// The error of an agent that does not know this one call, or rejects the volume's name. Agents
-    /// of all releases answer both with status 400.
+    /// The error of an agent that does not know this one call, or rejects the volume's name.
     package struct RejectedCall: Error, CustomStringConvertible {
         package let description: String
     }
@@ -78,9 +70,9 @@ package struct NodeVolumes: Sendable {
     }
 
     /// The size of the volume's files, without holes and preallocated space; nil if it has no
-    /// directory. An agent of release 0.6 can only tell what the volume takes on the disk.
+    /// directory.
     package func dataBytes(of volume: LocalVolume) throws -> UInt64? {
-        try measure(volume).map { (try? call(.measureData, $0.place).bytes) ?? $0.bytes }
+        try measure(volume).flatMap { try call(.measureData, $0.place).bytes }
     }
 
     package static func open(
@@ -115,8 +107,6 @@ package struct NodeVolumes: Sendable {
     ) throws -> Value {
         do {
             return try blockOn { try await withTimeout(milliseconds: milliseconds, body) }
-        } catch let refusal as StreamRefusal where refusal.status == 404 {
-            throw OutdatedAgent(node: place.node)
         } catch let refusal as StreamRefusal where refusal.status == 400 {
             throw RejectedCall(description: "node \(place.node): \(refusal)")
         } catch {

@@ -63,10 +63,7 @@ final class PauseRound {
         }
 
         private func fail(_ error: any Error) {
-            let isRefused: Bool = (error as? StoreError)?.code == .permissionDenied
-            let cause: String =
-                isRefused ? "a server is older than 0.7, or the store takes no writes" : "\(error)"
-            giveUp("node \(node) could not agree on a pause with the other nodes: \(cause)")
+            giveUp("node \(node) could not agree on a pause with the other nodes: \(error)")
         }
 
         func giveUp(_ reason: String) {

@@ -261,7 +261,7 @@ package enum RestoredVolumes {
         }
     }
 
-    /// Nil from a server of 0.2, which does not know the path.
+    /// Nil if the server refuses the call.
     private static func call(
         _ method: String, _ volume: String, _ server: GRPCChannel.Endpoint, _ tls: TLSClientOptions,
         body: Bytes = []

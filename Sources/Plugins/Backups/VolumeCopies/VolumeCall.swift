@@ -9,7 +9,7 @@ package enum VolumeCall: String, Sendable {
     case keep
     case discard
     case measure
-    /// As `measure`, but counts only what was written to its files. It is new in release 0.7.
+    /// As `measure`, but counts only what was written to its files.
     case measureData = "measure-data"
     /// Names all directories of the node, whichever volume the route names.
     case list

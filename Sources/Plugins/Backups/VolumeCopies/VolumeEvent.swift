@@ -78,7 +78,7 @@ extension VolumeEvent {
         }
     }
 
-    /// Splits the one archive that an agent of release 0.3 sends of all its volumes.
+    /// Splits the one archive that a backup of release 0.3 has of all volumes of a node.
     @inline(never)
     package static func splitting(_ archive: @escaping BackupFile.Source, outcome: VolumeOutcome)
         -> Source
@@ -135,9 +135,9 @@ package enum VolumeFrames {
         }
     }
 
-    /// The events in an agent's answer, which from release 0.3 is a bare archive.
+    /// The events in an agent's answer.
     package static func events(
-        in body: @escaping BackupFile.Source, mode: VolumeMode
+        in body: @escaping BackupFile.Source
     ) throws -> VolumeEvent.Source {
         var buffer: Bytes = []
         func read(_ count: Int) throws -> Bytes {
@@ -150,14 +150,8 @@ package enum VolumeFrames {
             defer { buffer = Bytes(buffer[count...]) }
             return Bytes(buffer[..<count])
         }
-        let beginning: Bytes = try read(magic.count)
-        guard beginning == magic else {
-            var first: Bytes? = beginning + buffer
-            let outcome: VolumeOutcome =
-                mode == .consistent
-                ? VolumeOutcome(state: .changed, problem: "release 0.3 cannot pause its writers")
-                : .unchecked
-            return VolumeEvent.splitting({ try first.take() ?? body() }, outcome: outcome)
+        guard try read(magic.count) == magic else {
+            throw HostError("its agent's answer is invalid")
         }
         return {
             while true {

@@ -139,7 +139,7 @@ package final class VolumeStager: Sendable {
                 }
             }
         }
-        let events: VolumeEvent.Source = try VolumeFrames.events(in: body, mode: .live)
+        let events: VolumeEvent.Source = try VolumeFrames.events(in: body)
         return {
             switch try events() {
             case .data(let piece)?: return piece

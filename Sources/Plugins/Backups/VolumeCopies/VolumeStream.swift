@@ -104,7 +104,6 @@ enum VolumeStream {
         let response: HTTPStreamingResponse = try step(seconds: answerSeconds) {
             let response = try await connection.streaming(HTTPClientRequest(target: target))
             guard response.status != 200 else { return response }
-            if response.status == 404 { throw HostError("its agent is older than 0.3") }
             throw HostError((try await response.next() ?? []).readable)
         }
         return {

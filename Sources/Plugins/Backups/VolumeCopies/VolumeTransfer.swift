@@ -17,9 +17,6 @@ package enum VolumeTransfer {
     /// Followed by the node's name.
     private static let prefix: String = "/martlet/backup/volumes/"
 
-    /// What agents since release 0.4 answer to a query that they do not know.
-    package static let unknownRequest: String = "its agent is newer than this server"
-
     /// In the agent, on its tunnel to a server.
     package struct Sender: HTTPHandler {
         private let copier: VolumeCopier
@@ -36,7 +33,7 @@ package enum VolumeTransfer {
             guard head.path == prefix + copier.node else { return next.handle(head, stream) }
             return AsyncHTTPHandler(bodyBytesMax: 0) { _, writer in
                 guard let request = CopyRequest(query: String(head.query)) else {
-                    return VolumeStream.fail(writer, 400, unknownRequest)
+                    return VolumeStream.fail(writer, 400, "its agent does not know this request")
                 }
                 await VolumeStream.send(copier, request, to: writer)
             }.handle(head, stream)
@@ -141,19 +138,9 @@ package enum VolumeTransfer {
         guard NameRules.dnsSubdomain(node).isEmpty else {
             throw HostError("no node has this name")
         }
-        func open(_ request: CopyRequest) throws -> BackupFile.Source {
-            try VolumeStream.open(
-                "\(prefix)\(node)?\(request.query)", on: try connect(through: directory))
-        }
-        guard case .all(let mode, let skipping) = request else {
-            return try VolumeFrames.events(in: try open(request), mode: .consistent)
-        }
-        if !skipping.isEmpty, let body = try? open(request) {
-            return try VolumeFrames.events(in: body, mode: mode)
-        }
-        // An agent of release 0.5 skips none. With this call on the right of `??`, Swift 6.3.1
-        // frees its error and then throws an invalid one.
-        return try VolumeFrames.events(in: try open(.all(mode, skipping: [])), mode: mode)
+        let body: BackupFile.Source = try VolumeStream.open(
+            "\(prefix)\(node)?\(request.query)", on: try connect(through: directory))
+        return try VolumeFrames.events(in: body)
     }
 
     /// As an administrator, to a server of this data directory. Blocks.

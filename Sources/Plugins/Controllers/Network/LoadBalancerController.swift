@@ -24,7 +24,7 @@ public struct LoadBalancerController: Reconciler {
     private var services: Set<ObjectReference> = []
     /// Of the nodes that may receive traffic.
     private var addresses: [String: [IPAddress]] = [:]
-    /// The ports that each node's host uses, as in `22/TCP`. An older agent reports none.
+    /// The ports that each node's host uses, as in `22/TCP`.
     private var hostPorts: [String: Set<String>] = [:]
     /// The last warning for each pending Service, by uid, so that it is recorded once.
     private var warnings: [String: String] = [:]

@@ -198,7 +198,7 @@ package final class ProxyPlugin: Sendable {
     }
 
     /// Serves the ranges of ServiceCIDRs on the host too, until the task is cancelled. They are
-    /// read only once a Service needs it, since a server of release 0.2 refuses that.
+    /// read only once a Service needs it.
     package func followServiceRanges(_ cache: ObjectCache, interface: HostInterface) async {
         if !interface.addedRoutes(for: host.withLock { $0 }).isEmpty { strays.continuation.yield() }
         for await _ in strays.stream {

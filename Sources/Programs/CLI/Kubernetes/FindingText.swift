@@ -6,8 +6,6 @@ package struct FindingText {
     package static let linesMax: Int = 12
     private static let lineLengthMax: Int = 200
     private static let hintLengthMax: Int = 100
-    /// A server of release 0.6 does not say which candidates are linked to the finding.
-    private static let linkedRelations: [JSON?] = ["itself", "input", "backend", "policy"]
 
     /// The parts that are cut to make a finding fit.
     private enum Part { case evidence, log, effects, objects, changes }
@@ -57,9 +55,7 @@ package struct FindingText {
     /// At most `linesMax` lines. It keeps the sentence, the cause and the commands whole, and lists
     /// up to three linked candidates unless the cause is certain.
     package var short: [String] {
-        let linked = candidates.filter {
-            $0["linked"].map { $0 == true } ?? Self.linkedRelations.contains($0["relation"])
-        }
+        let linked = candidates.filter { $0["linked"] == true }
         let all: [Part: [String]] = [
             .evidence: evidence, .log: Self.folded(log), .effects: effects,
             .objects: (cause["objects"]?.elements ?? []).map { summary($0) },

@@ -84,13 +84,6 @@ struct PlanCommand: ReportingCommand {
         query["drain"] = drain.isEmpty ? nil : drain.joined(separator: ",")
         let report: JSON = try await api.call(
             "POST", "/martlet/v1/plan", query, body: list.bytes())
-        // A server of release 0.3 would plan a plain apply instead.
-        if report["warnings"] == nil, delete || fieldManager != nil || helmRelease != nil {
-            throw HostError("the server is too old for this kind of plan")
-        }
-        if strict, report["findings"] == nil {
-            throw HostError("the server is too old for --strict: it reports no findings")
-        }
         output.print(report) { Self.lines(report).map(ChangeText.printable) }
         if report["settles"] != true || strict && report["findings"]?[0] != nil {
             throw ExitCode(1)

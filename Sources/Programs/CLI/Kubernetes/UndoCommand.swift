@@ -97,7 +97,6 @@ struct UndoCommand: ReportingCommand {
             query["dryRun"] = "true"
             let preview: JSON = try await api.call("POST", path, query)
             output.print(preview) { lines(preview, tense: "will be ") }
-            warnOfOldServer(preview)
             if dryRun || preview["items"] == [] { return }
             try requireConfirmation()
             let pods: [JSON] = preview["restarts"]?.elements ?? []
@@ -112,7 +111,6 @@ struct UndoCommand: ReportingCommand {
         let result: JSON = try await api.call("POST", path, query)
         let count: String = counted(result["items"]?.elements.count ?? 0, "object")
         output.print(result) { (yes ? lines(result, tense: "") : []) + ["\(count) written"] }
-        if yes { warnOfOldServer(result) }
         try await evict(restarts ?? (restart ? result["restarts"]?.elements ?? [] : []), api)
     }
 
@@ -133,21 +131,11 @@ struct UndoCommand: ReportingCommand {
                 + " \(ChangeText.printable(other)); leave out -n to take back all of it")
     }
 
-    /// Only servers that tell intent from state report consequences.
-    private func warnOfOldServer(_ answer: JSON) {
-        guard to != nil, answer["consequences"] == nil, answer["items"] != [] else { return }
-        say(
-            "warning: this server is older than release 0.6, so its rewind also takes back leader "
-                + "locks and what programs wrote", to: 2)
-    }
-
     private func listOwnActions(_ api: APIConnection) async throws {
         var query: [String: String] = ["mine": "true", "since": "0", "limit": "5"]
         query["namespace"] = allNamespaces ? nil : connection.namespace
         let result: JSON = try await api.call("GET", "/martlet/v1/changes", query)
-        guard let user: String = result["user"].map({ ChangeText.text($0) }) else {
-            throw CommandError("this server is too old to list your actions; see `martlet changes`")
-        }
+        let user: String = ChangeText.text(result["user"] ?? .null)
         output.print(result) {
             let actions: [JSON] = result["items"]?.elements ?? []
             guard !actions.isEmpty else {

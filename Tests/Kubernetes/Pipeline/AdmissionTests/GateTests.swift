@@ -156,6 +156,29 @@ struct GateTests {
         }
     }
 
+    @Test func anAgentThatIsTooOldIsToldWhichReleaseItNeeds() async throws {
+        try await withGate { gate, f in
+            func report(_ annotations: String) async throws {
+                let put = try patched(
+                    try await f.get(.node, "n1"),
+                    "{metadata: {annotations: {\(annotations)}},"
+                        + " status: {nodeInfo: {kubeletVersion: v1.36.1+martlet}}}")
+                _ = try await gate.commit(CommitRequest(mutations: [put]))
+            }
+            for release in [nil, "0.5.0", "0.6.9", "x"] {
+                let error = await #expect(throws: StoreError.self) {
+                    try await report(release.map { "martlet.io/release: '\($0)'" } ?? "")
+                }
+                #expect(error?.message.hasPrefix("n1 runs release \(release ?? "0.4")") == true)
+                #expect(error?.message.hasSuffix("upgrade it to 0.7 or later") == true)
+            }
+            for release in ["0.7.0", MartletVersion.own, "0.10.1", "1.0.0"] {
+                try await report("martlet.io/release: '\(release)'")
+                #expect(try await f.get(.node, "n1").annotation("martlet.io/release") == release)
+            }
+        }
+    }
+
     @Test func aNodeIsValidatedAndRestricted() async throws {
         try await withGate { gate, f in
             let node = try await f.get(.node, "n1")

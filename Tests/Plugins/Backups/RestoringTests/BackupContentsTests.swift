@@ -55,7 +55,7 @@ struct BackupContentsTests {
             var bytes = VolumeFrames.magic + VolumeFrames.frame(.alive)
             while let event = try events() { bytes += try VolumeFrames.frame(event) }
             var rest: Bytes? = Bytes((bytes + VolumeFrames.frame(.done)).dropLast(lost))
-            return try VolumeFrames.events(in: { rest.take() }, mode: .live)
+            return try VolumeFrames.events(in: { rest.take() })
         }
     }
 
@@ -306,28 +306,14 @@ struct BackupContentsTests {
         #expect(alone.volumes == better.volumes)
     }
 
-    @Test(arguments: [VolumeMode.live, .consistent])
-    func theArchiveOfAnOlderAgentIsSplit(mode: VolumeMode) throws {
+    @Test func theArchiveOfAWholeNodeIsSplit() throws {
         try shop.sh("tar -cf old.tar --format=posix -C a1 .")
         let old = VolumeCollector.Supplier(node: "a1") { [path = shop.path] _ in
             var rest: Bytes? = try Files.read(path + "/old.tar")
-            return try VolumeFrames.events(in: { rest.take() }, mode: mode)
+            return VolumeEvent.splitting({ rest.take() }, outcome: .unchecked)
         }
-        #expect(try save(1, [old, agent("s1")], mode).isComplete == (mode == .live))
+        #expect(try save(1, [old, agent("s1")]).isComplete)
         #expect(try restore(1).volumes.hasSuffix("a1/db restored-volumes/a1/log "))
-    }
-
-    @Test func aLateErrorOfAnOlderAgentConcernsAllItsVolumes() throws {
-        try shop.sh("tar -cf old.tar --format=posix -C a1 .")
-        let old = VolumeCollector.Supplier(node: "a1") { [path = shop.path] _ in
-            var rest: Bytes? = try Files.read(path + "/old.tar")
-            func next() throws -> Bytes? {
-                guard rest != nil else { throw BackupError("a file is unreadable") }
-                return rest.take()
-            }
-            return try VolumeFrames.events(in: next, mode: .live)
-        }
-        #expect(try save(1, [old, agent("s1")]).summary.shortfalls == 2)
     }
 
     @Test func anIncompleteBackupDoesNotReplaceTheLastCopy() throws {

@@ -36,8 +36,6 @@ struct Lan {
     var hosts: [Host]
     var time: UInt64 = 1_000
     var hasStranger = false
-    /// The gate of release 0.4 lets an upgraded host replace no other's record.
-    var hasOlderGate = false
     var record: AnnouncerCore.Record? { didSet { revision += 1 } }
     /// The host to which the neighbours on each side send.
     private(set) var learnt: [Int: Int] = [:]
@@ -79,10 +77,10 @@ struct Lan {
         sessions = sessions.mapValues { _ in time + pause + 1_600 }
     }
 
-    /// Writes what a further host of release 0.4 does about a host that serves without a Lease.
+    /// Writes what a further host does about a host that serves without a Lease.
     mutating func report(_ index: Int) {
         sessions[-1] = .max
-        let lease = AddressLease(scope, Self.address, holder: "older", answeredBy: "m\(index)")
+        let lease = AddressLease(scope, Self.address, holder: "further", answeredBy: "m\(index)")
         record = AnnouncerCore.Record(lease, session: -1, revision: revision + 1)
     }
 
@@ -166,11 +164,7 @@ struct Lan {
             return .renewed(session, asked: now)
         case .claim(let lease, let session, let old) where record?.revision ?? 0 == old:
             guard lives(session) else { return .expired(session) }
-            if let other = record?.lease,
-                hasOlderGate ? other.holder != lease.holder : !lease.mayReplace(other)
-            {
-                return .denied(lease.address)
-            }
+            if let other = record?.lease, !lease.mayReplace(other) { return nil }
             record = AnnouncerCore.Record(lease, session: session, revision: revision + 1)
             if lease.answeredBy == nil { published = index }
         case .release(_, let revision) where record?.revision == revision: record = nil

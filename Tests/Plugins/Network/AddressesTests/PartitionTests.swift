@@ -39,23 +39,13 @@ struct PartitionTests {
         #expect(stays(for: 10_000))
     }
 
-    @Test(arguments: [false, true])
-    mutating func `A report by an older host does not block the address`(hasOlderGate: Bool) {
-        lan.hasOlderGate = hasOlderGate
+    @Test mutating func `A report by another host does not block the address`() {
         lan.hosts[first].reachesStore = false
         lan.run(for: 6_000)
         lan.report(first)
         #expect(stays(for: 5_000))
         lan.hosts[first].reachesStore = true
-        if hasOlderGate {
-            // The reporter withdraws after 1.8 s of silence.
-            lan.run(for: 2_000) { $0.holders.isEmpty }
-            #expect(lan.run(for: 2_500) { !$0.holders.isEmpty } == 2_500)
-            lan.record = nil
-            lan.run(for: 2_000)
-        } else {
-            #expect(stays(for: 5_000))
-        }
+        #expect(stays(for: 5_000))
         #expect(lan.holders.map { "s\($0)" } == [lan.record?.lease.holder])
     }
 

@@ -25,7 +25,7 @@ package enum BackupListing {
         package var location: String
         /// Nil for snapshots, and for backups whose list is not known.
         package var claims: BackupContents.Summary?
-        /// As in `BackupRank`. Nil without a header, and from a server of release 0.4.
+        /// As in `BackupRank`. Nil without a header.
         var line: String?
         /// The volumes of which no later backup at its destination has a good copy.
         package var lastGoodCopies: Set<VolumePlace>?

@@ -27,7 +27,6 @@ extension BackupSettings {
             hasVolumes = newValue.has(.backupVolumes)
             isConsistent = Bool(newValue.text(.backupConsistent))
             remoteText = newValue.usable(.backupRemote)
-            // Release 0.4 does not start with recipients and no remote.
             recipients = remoteText == nil ? [] : Self.recipients(in: newValue)
             let secret = newValue.usable(.backupPassword)?.trimmingPrefix(Setting.passwordPrefix)
             repository = secret == nil ? nil : newValue.usable(.backupRepository)

@@ -56,8 +56,7 @@ final class NamespaceRounds {
             if volumes.isEmpty { _ = try events() }
             return events
         } catch {
-            let isOld: Bool = "\(error)" == VolumeTransfer.unknownRequest
-            absences[node] = "node \(node): \(isOld ? "its agent is older than 0.7" : "\(error)")"
+            absences[node] = "node \(node): \(error)"
             return nil
         }
     }

@@ -111,10 +111,6 @@ package final class VolumeCollector {
                 separated.insert(VolumePlace(node: node, name: name))
             }
         }
-        for (place, outcome) in outcomes
-        where place.node == node && outcome.remark == VolumeOutcome.unchecked.remark {
-            outcomes[place] = outcome.adding(["its agent may have left files out: \(error)"])
-        }
     }
 
     @inline(never)

@@ -9,7 +9,7 @@ package import Store
 /// What the store says of the cluster's repository. Reports read it, and planners ask it whether
 /// to take a turn. What they then do depends on the repository's own listing.
 package struct RepositoryRecord: Codable, Sendable {
-    /// It has a key of its own, because a server of release 0.5 would drop it from the record.
+    /// The catalogue has a key of its own.
     private struct Catalogued: Codable {
         var format: Int64 = 1
         let location: String
@@ -43,7 +43,7 @@ package struct RepositoryRecord: Codable, Sendable {
     package var catalogue: Catalogue = Catalogue()
     private var catalogued: String? = nil
 
-    /// False while the catalogue lacks a backup that a server of release 0.5 has written.
+    /// False while the catalogue lacks the newest backup, as after an upgrade from release 0.5.
     var isCatalogued: Bool { catalogued == newest?.created }
 
     package init(location: String) { self.location = location }

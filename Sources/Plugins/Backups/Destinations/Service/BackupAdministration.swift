@@ -37,7 +37,7 @@ package struct BackupAdministration: Sendable {
             }
         } catch {
             throw HostError(
-                "\(error): it has no quorum, takes no backups, or runs release 0.5; \(advice)")
+                "\(error): it has no quorum, or takes no backups; \(advice)")
         }
         while isRunning() {
             let journal = try BackupJournal.read(directory)

@@ -21,7 +21,7 @@ package struct BackupJournal: Codable, Sendable, Equatable {
         var failures: [String] = []
         /// What the new backups fall short of.
         var problems: [String] = []
-        /// What else to know about them. A server of release 0.6 has none.
+        /// What else to know about them. Nil in a file of release 0.6.
         var notes: [String]?
     }
 

@@ -15,7 +15,7 @@ package struct BackupProgress: Codable, Sendable, Equatable {
 
         package init(now: MonotonicTime) { (heard, moved) = (now, now) }
 
-        /// Why to give up, if it is time. A server of release 0.6 reports no progress at all.
+        /// Why to give up, if it is time.
         package mutating func check(_ progress: BackupProgress?, now: MonotonicTime) -> String? {
             func seconds(since time: MonotonicTime) -> UInt64 {
                 now.milliseconds(since: time) / 1_000

@@ -134,9 +134,7 @@ package struct VolumeListing: Sendable {
         rows.sort { ($0.claim, $0.volume) < ($1.claim, $1.volume) }
         for node in keepers where problems[node] == nil {
             do { rows += try unclaimed(on: node) } catch {
-                let isOld: Bool = error is NodeVolumes.RejectedCall
-                let cause = isOld ? "node \(node) needs an upgrade to list them" : "\(error)"
-                problems[node] = "directories without a claim: \(cause)"
+                problems[node] = "directories without a claim: \(error)"
             }
         }
         return (rows, problems.values.sorted())
@@ -154,6 +152,7 @@ package struct VolumeListing: Sendable {
                     .listDeleted, VolumePlace(node: node, name: "all"))
                 found += (answer.deleted ?? []).map { (node: node, volume: $0) }
             } catch {
+                // An agent of release 0.7 does not know this call.
                 let isOld: Bool = error is NodeVolumes.RejectedCall
                 problems.append(isOld ? "node \(node) needs an upgrade" : "\(error)")
             }
@@ -214,13 +213,13 @@ package struct VolumeListing: Sendable {
     ) -> WallTime? {
         let made = entry.rank.time
         guard let good = entry.lastGoodCopies else {
-            // Of its files, a server of release 0.5 tells only how many volumes fall short.
+            // Without a list of its copies, only a complete backup is known to have the volume.
             let isWhole = entry.kind == "backup+volumes" && entry.claims?.isComplete == true
             return isWhole && isBound && created ?? made < made ? made : nil
         }
         guard let place = places(of: volume, created: created, at: made).first(where: good.contains)
         else { return nil }
-        // In a repository, such a server calls changed copies good.
+        // An entry that release 0.5 stored has no instants, and calls changed copies good.
         return entry.instants?[place.name].map(WallTime.init(seconds:))
             ?? (entry.claims?.changed == 0 ? made : nil)
     }

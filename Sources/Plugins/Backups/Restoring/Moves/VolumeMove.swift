@@ -215,11 +215,7 @@ package final class VolumeMove {
         let body: JSON = [
             "format": 1, "id": .string(record.id), "node": .string(target), "volumes": volumes,
         ]
-        do {
-            try client.call("POST", "\(HistoryRequest.pathPrefix)move?dryRun=\(isDryRun)", body)
-        } catch let refusal as KubernetesClient.Refusal where refusal.status == 405 {
-            throw HostError("the server is older than 0.5; upgrade it")
-        }
+        try client.call("POST", "\(HistoryRequest.pathPrefix)move?dryRun=\(isDryRun)", body)
     }
 
     private static func isMoving(_ plan: MovePlan, _ store: any Store) throws -> Bool {

@@ -43,7 +43,7 @@ struct CopyDoubts {
             )
         }
         guard workflow.newName == nil else { return lines }
-        // An agent of release 0.6 tells the room on its disk, where small files take twice as much.
+        // The live data may have grown since the backup, so only half of it is compared.
         if let volume = try? presentVolume(of: one.claim),
             let bytes = try? NodeVolumes(directory: workflow.directory).dataBytes(of: volume),
             one.copy.isMuchSmaller(than: bytes / 2)

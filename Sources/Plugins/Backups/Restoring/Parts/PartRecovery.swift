@@ -112,8 +112,7 @@ final class PartRecovery {
                 throw HostError("the server chose no node for \(claim)")
             }
             let place = VolumePlace(node: node, name: name)
-            do { try swap.probe(place) } catch let error where !(error is NodeVolumes.OutdatedAgent)
-            {
+            do { try swap.probe(place) } catch {
                 throw HostError(
                     "\(error); if that host is lost for good, run `martlet node remove \(node)`")
             }

@@ -61,12 +61,8 @@ final class VolumeSwap: Sendable {
         guard bytes.count <= HistoryRequest.restoreBytesMax else {
             throw HostError("the objects take over \(HistoryRequest.restoreBytesMax >> 20) MiB")
         }
-        do {
-            return RestoreAnswer(
-                try call("POST", "\(HistoryRequest.restorePath)?\(query)", body: bytes))
-        } catch let refusal as KubernetesClient.Refusal where refusal.status == 405 {
-            throw HostError("the server is older than 0.5; upgrade it")
-        }
+        return RestoreAnswer(
+            try call("POST", "\(HistoryRequest.restorePath)?\(query)", body: bytes))
     }
 
     /// Throws unless every node still has what was staged there.

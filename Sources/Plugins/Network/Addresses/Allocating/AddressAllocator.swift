@@ -185,10 +185,7 @@ package struct AddressAllocator: Reconciler {
         if let problem = IngressIdentity.problem(of: service) {
             return "the class \(name) \(problem)"
         }
-        guard source == .stored else { return "the class \(name) is only for joined hosts" }
-        if ServiceAddress.all(of: service).contains(where: { $0.address != nil }) { return nil }
-        let older = nodes.filter { $0.value.subnets != nil && $0.value.hardware == nil }
-        return older.keys.min().map { "the class \(name) needs release 0.5 on node \($0)" }
+        return source == .stored ? nil : "the class \(name) is only for joined hosts"
     }
 
     /// Whether a Service with a pool's address asks for one that no node has either.
@@ -235,7 +232,7 @@ package struct AddressAllocator: Reconciler {
             guard let other = lease.answeredBy else {
                 return ServiceAddress(address, announcedBy: lease.holder)
             }
-            // Release 0.4 also reports a host that serves on without its Lease.
+            // The machine may be a host that serves on without its Lease.
             let isHost = nodes.values.contains { $0.hardware?.contains(other) == true }
             guard isHost, record.wasAnnounced else {
                 return ServiceAddress(

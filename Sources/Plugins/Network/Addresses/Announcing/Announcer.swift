@@ -219,7 +219,6 @@ package final class Announcer: @unchecked Sendable {
             mutations: [.put(key: object.key, value: object.encodeStored(), lease: session)])
         store.commit(request) { result in
             guard case .failure(let error) = result else { return }
-            if error.code == .permissionDenied { self.post(.denied(lease.address)) }
             self.failed(error, session)
         }
     }

@@ -48,8 +48,6 @@ package struct AnnouncerCore: Sendable {
         case opened(Int64, asked: MonotonicTime)
         case renewed(Int64, asked: MonotonicTime)
         case expired(Int64)
-        /// The gate has denied a claim.
-        case denied(IPAddress)
         /// A machine with this hardware address has the address.
         case answered(IPAddress, by: String)
     }
@@ -79,8 +77,6 @@ package struct AnnouncerCore: Sendable {
         /// How many of the next assignments are announced.
         var announcements: Int = 0
         var announced: MonotonicTime = MonotonicTime(nanoseconds: 0)
-        /// Set from a denied claim until the next step.
-        var isDenied: Bool = false
         /// No further write starts before this.
         var nextWrite: MonotonicTime = MonotonicTime(nanoseconds: 0)
         /// Whether a host of the cluster has announced it, so that it is moving.
@@ -162,7 +158,6 @@ package struct AnnouncerCore: Sendable {
             (session, nextSessionCall) = (nil, now)
             // The claims that it was to hold have failed.
             for address in Array(entries.keys) { entries[address]?.nextWrite = now }
-        case .denied(let address): entries[address]?.isDenied = true
         case .answered(let address, let machine):
             entries[address]?.search?.hear(machine, now: now)
             entries[address]?.rivalSearch?.hear(machine, now: now)
@@ -200,10 +195,7 @@ package struct AnnouncerCore: Sendable {
         _ effects: inout [Effect]
     ) {
         let holder: String? = record?.lease.answeredBy == nil ? record?.lease.holder : nil
-        // Release 0.4 reports this host as a stranger, and its gate lets nobody replace that
-        // record. It goes only when nobody answers.
-        let isBlocked = exchange(&entry.isDenied, with: false) && record?.lease.answeredBy != nil
-        let mayHold = wanted[address] != nil && holder ?? host == host && !isBlocked
+        let mayHold = wanted[address] != nil && holder ?? host == host
         if let assigned = entry.assigned, !mayHold || Self.end(of: assigned) <= now {
             (entry.assigned, entry.rivalSearch) = (nil, nil)
             effects.append(.remove(address))

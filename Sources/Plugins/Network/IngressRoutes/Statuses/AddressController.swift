@@ -21,8 +21,7 @@ public struct AddressController: Reconciler {
 
     public init() {}
 
-    /// A Node that has not reported yet counts as ready. The node gate of release 0.3 shows no
-    /// conditions.
+    /// A Node that has not reported yet counts as ready.
     package static func isReady(_ node: Object) -> Bool {
         node.status.items("conditions").allSatisfy {
             $0["type"] != "Ready" || $0["status"] == "True"

@@ -24,8 +24,7 @@ package enum MeasuredCondition: String, Sendable, CaseIterable {
         condition("Unknown", "NotMeasured", cause)
     }
 
-    /// Nil unless the Node is Ready and its last report included this condition. An agent that has
-    /// returned to release 0.4 leaves the old ones in place.
+    /// Nil unless the Node is Ready and its last report included this condition.
     package func current(in node: CoreV1.Node) -> CoreV1.NodeCondition? {
         node.currentCondition(rawValue)
     }
