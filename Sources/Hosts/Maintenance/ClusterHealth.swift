@@ -17,7 +17,7 @@ import Objects
 import RemoteStore
 import SettingsSync
 import Store
-import Supervisor
+package import Supervisor
 import Views
 
 /// What `martlet status` checks, as far as this host's keys let it see.
@@ -26,6 +26,7 @@ package struct ClusterHealth: Sendable {
         package let name: String
         package let isHealthy: Bool
         package let detail: String
+        package var remedy: Remedy?
     }
 
     /// A replica's own reason for giving no status.
@@ -47,14 +48,14 @@ package struct ClusterHealth: Sendable {
     /// A part that cannot be asked gives a failed check, not an error.
     package func checks() async -> [Check] {
         guard host != nil || layout.holdsAllReplicas else {
-            let detail: String = "is a store member with etcd's flags; ask `martlet store status`"
-            return [Check(name: "cluster", isHealthy: false, detail: detail)]
+            let detail: String = "is a store member with etcd's flags"
+            return [Check(name: "cluster", isHealthy: false, detail: detail, remedy: .askStore)]
         }
         guard let running = RunningSupervisor(lockPath: directory.lockPath) else {
-            let command: String =
-                host.map { "systemctl start martlet-\($0.identity.role)" } ?? "martlet start"
-            let detail: String = "is not running; start it with `\(command)`"
-            return [Check(name: "cluster", isHealthy: false, detail: detail)]
+            let remedy: Remedy = host.map { .startService(role: "\($0.identity.role)") } ?? .start
+            return [
+                Check(name: "cluster", isHealthy: false, detail: "is not running", remedy: remedy)
+            ]
         }
         var checks: [Check] = [await check("processes") { try processes(running) }]
         let asking = Task {
@@ -136,8 +137,8 @@ package struct ClusterHealth: Sendable {
 
     private func check(_ name: String, _ body: () async throws -> String) async -> Check {
         do { return Check(name: name, isHealthy: true, detail: try await body()) } catch {
-            return Check(
-                name: name, isHealthy: false, detail: HostError(wrapping: error).message)
+            let error = HostError(wrapping: error)
+            return Check(name: name, isHealthy: false, detail: error.message, remedy: error.remedy)
         }
     }
 
@@ -274,8 +275,8 @@ package struct ClusterHealth: Sendable {
             .filter { $0.isInUse(layout) }.compactMap { $0.problem(at: .now()) }
         let step: Authorities.Step = try Authorities.newest(in: directory).step
         if step != .retire {
-            problems.append(
-                "a CA rotation is at the step \(step); `martlet certificate rotate-ca` finishes it")
+            problems.append("a CA rotation is at the step \(step)")
+            throw HostError(Check.detail(problems), remedy: .finishRotation)
         }
         try require(none: problems)
         return "valid for 30 days or more"

@@ -6,7 +6,7 @@ import Launcher
 import PodRuntime
 import Server
 import ServiceProxy
-import Supervisor
+package import Supervisor
 
 /// Removes from this host what the cluster in one data directory left running.
 package struct HostReset {
@@ -23,7 +23,9 @@ package struct HostReset {
     }
 
     /// `confirm` runs when the cluster is known to be stopped, and before anything is changed.
-    package func run(deletingData: Bool, confirm: () async throws -> Void) async throws {
+    package func run(deletingData: Bool, notify: Notify, confirm: () async throws -> Void)
+        async throws
+    {
         var locks: [DirectoryLock] = []
         defer { for lock in locks { lock.release() } }
         let replicas: [String] = layout.replicas.map { directory.replicaPath($0.number) + "/lock" }
@@ -43,8 +45,10 @@ package struct HostReset {
         if NetworkSettings.hasHostAddress, !layout.isStoreOnly, !directory.isIsolated {
             try await removeNetwork()
         }
-        say("removed containers, mounts, links and rules")
-        guard deletingData else { return say("kept \(directory.path); --delete-data deletes it") }
+        notify(.progress("removed containers, mounts, links and rules"))
+        guard deletingData else {
+            return notify(.progress("kept \(directory.path)", remedy: .deleteData))
+        }
         // A joined host keeps its pods' logs outside the directory.
         for pods in nodes.map({ directory.nodePath($0) + "/pods" }) {
             for uid in try Files.directories(in: pods) {
@@ -65,8 +69,10 @@ package struct HostReset {
                 "cannot delete \(directory.path)/\(name); is something mounted there?")
         }
         Files.remove(directory.path)
-        say("deleted \(directory.path)")
-        for target in links { say("kept the volumes in \(target), to which it had a link") }
+        notify(.progress("deleted \(directory.path)"))
+        for target in links {
+            notify(.progress("kept the volumes in \(target), to which it had a link"))
+        }
     }
 
     /// Throws if a mount would stop the directory's deletion halfway. Blocking.

@@ -4,6 +4,7 @@ import Documents
 import HTTP
 import Host
 package import HostFiles
+import Logging
 import Supervisor
 import Views
 
@@ -52,7 +53,9 @@ package struct ManifestFolder: Sendable {
                 problems = ["\(error)"]
             }
             due = .now().advanced(milliseconds: problems.isEmpty ? Self.resyncMilliseconds : 5_000)
-            for problem in problems where !told.contains(problem) { say("manifests: \(problem)") }
+            for problem in problems where !told.contains(problem) {
+                Logger.process.warning("manifests: \(problem)")
+            }
             told = problems
         }
     }
@@ -91,7 +94,7 @@ package struct ManifestFolder: Sendable {
             kept + left, leaving: left.filter { inventories.leaving.contains($0.id) })
         for target in absent where absence == .foreign {
             let reason: String = "it is new to this server, was empty, or is another mount"
-            say("manifests: kept \(target.id), which \(folder) lacks: \(reason)")
+            Logger.process.warning("manifests: kept \(target.id), which \(folder) lacks: \(reason)")
         }
         // A folder becomes known only when the inventory lists nothing from another.
         let record = KnownFolder(scan, adding: left.isEmpty ? nil : known)
@@ -148,7 +151,7 @@ package struct ManifestFolder: Sendable {
         var refused: [(target: ManifestTarget, reason: String)] = []
         for target in targets {
             if let reason: String = reasons[target.id] {
-                say("manifests: kept \(target.id), \(reason)")
+                Logger.process.warning("manifests: kept \(target.id), \(reason)")
             } else {
                 do { try await prune(target, api) } catch { refused.append((target, "\(error)")) }
             }
@@ -176,6 +179,6 @@ package struct ManifestFolder: Sendable {
         options.preconditions.uid = uid
         options.propagationPolicy = "Background"
         _ = try await api.call("DELETE", target.path, body: options.json)
-        say("manifests: deleted \(target.id)")
+        Logger.process.info("manifests: deleted \(target.id)")
     }
 }

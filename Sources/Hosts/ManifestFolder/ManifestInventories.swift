@@ -1,6 +1,8 @@
+import Basics
 import Credentials
 import Documents
 import Host
+import Logging
 import Supervisor
 import Views
 
@@ -77,7 +79,8 @@ struct ManifestInventories {
                 try await api.call("GET", "/api/v1/nodes/\(server)") == nil
             {
                 _ = try await api.call("DELETE", "\(Self.collection)/\(name)")
-                say("manifests: dropped the inventory of \(server), which is no longer a server")
+                Logger.process.info(
+                    "manifests: dropped the inventory of \(server), which is no longer a server")
             } else {
                 current[name] = targets
             }

@@ -9,6 +9,31 @@ package enum Remedy: Sendable, Equatable, Codable {
     /// Stop a cluster that is of no use as it is.
     case stop
     case seeStatus
+    /// Start the systemd unit of a server or an agent.
+    case startService(role: String)
+    /// Ask the store itself, because it runs without a supervisor.
+    case askStore
+    case finishRotation
+    case deleteData
+    case listNodes
+    case removeLostNode(String)
+    /// Find out whether a commit was stored, whose answer was lost.
+    case checkCommit
+    case listVolumes
+    /// Find out whether a volume has moved.
+    case checkMove
+    case recreateClaim
+    case restoreClaim(String)
+    case saveWithoutServer
+    case saveSnapshot
+    /// Look later at a backup that goes on.
+    case awaitBackup
+    case nameBackup
+    case restoreAsLocalCluster
+    case restoreAsServer
+    /// Start the cluster, which needs no recovery.
+    case startWithMajority
+    case recoverAgain
 }
 
 extension HostError {

@@ -9,12 +9,13 @@ import Supervisor
 func reportingErrors(
     to link: SupervisorLink? = nil, _ body: () async throws -> Void
 ) async throws {
+    ProgressBar.observeTransfers()
     do {
         try await body()
     } catch let error where !(error is ExitCode) {
         let error = CommandError(wrapping: error)
         reportError(error)
-        link?.send(.failed(error.message))
+        link?.send(.failed(advised(error.message, error.remedy)))
         throw ExitCode(error.exitCode)
     }
 }
@@ -33,7 +34,7 @@ func hinted(_ message: String) -> String {
 
 /// Writes `error: …` to standard error.
 func reportError(_ error: CommandError) {
-    say("error: \(hinted(InputPath.named(in: error.message)))", to: 2)
+    say("error: \(advised(InputPath.named(in: error.message), error.remedy))", to: 2)
 }
 
 /// Writes the error, and returns the exit code to throw in its place.

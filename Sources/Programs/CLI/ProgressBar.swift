@@ -1,64 +1,62 @@
-package import Backup
-package import Basics
+import BackupFiles
+import Basics
 import Glibc
 import HostFiles
+import Supervisor
 
-/// One line on the terminal that says how far a transfer is; nothing where standard error is not
-/// a terminal.
-package struct ProgressBar {
-    private static let width = 30
-    package let isShown: Bool
-    private let start = MonotonicTime.now()
-    private var lastDrawn = MonotonicTime(nanoseconds: 0)
-    private var isDrawn = false
+/// One line on the terminal that says how far a transfer is. Where standard error is no terminal,
+/// only a transfer with a subject gets a line, every ten seconds.
+struct ProgressBar {
+    private static let width: Int = 30
+    private let isShown: Bool = isatty(STDERR_FILENO) == 1
+    private var lastShown: MonotonicTime = .init(nanoseconds: 0)
+    private var isDrawn: Bool = false
 
-    package init() {
-        isShown = isatty(STDERR_FILENO) == 1
+    /// Shows this process's transfers from now on.
+    static func observeTransfers() {
+        let bar = Locked(ProgressBar())
+        TransferEvent.observer.withLock { $0 = { event in bar.withLock { $0.show(event) } } }
     }
 
-    /// Before the length is known.
-    package mutating func say(_ text: String) {
-        draw(text)
+    private mutating func show(_ event: TransferEvent) {
+        switch event {
+        case .activity(let text): draw(ChangeText.printable(text))
+        case .advanced(let meter, let done, let total): show(meter, done: done, of: total)
+        case .ended: if exchange(&isDrawn, with: false) { write("\n") }
+        case .notice(let notice): printNotice(notice)
+        case .interrupted: say("error: interrupted", to: STDERR_FILENO)
+        }
     }
 
-    package mutating func update(done: UInt64, of total: UInt64) {
+    private mutating func show(_ meter: TransferMeter, done: UInt64, of total: UInt64) {
         let now = MonotonicTime.now()
-        guard isShown, done == total || now.milliseconds(since: lastDrawn) >= 100 else { return }
-        lastDrawn = now
-        let full = total == 0 ? Self.width : Int(done * UInt64(Self.width) / total)
-        let percent = total == 0 ? 100 : done * 100 / total
-        let milliseconds = max(1, now.milliseconds(since: start))
+        let amount = { "\(byteText(done)) of \(byteText(total))" }
+        guard isShown else {
+            guard let subject: String = meter.subject,
+                now.milliseconds(since: max(meter.start, lastShown)) >= 10_000
+            else { return }
+            lastShown = now
+            return say("\(subject): \(amount())")
+        }
+        guard done == total || now.milliseconds(since: lastShown) >= 100 else { return }
+        lastShown = now
+        let full: Int = total == 0 ? Self.width : Int(done * UInt64(Self.width) / total)
+        let percent: UInt64 = total == 0 ? 100 : done * 100 / total
+        let milliseconds: UInt64 = max(1, now.milliseconds(since: meter.start))
         draw(
             "[" + String(repeating: "#", count: full)
                 + String(repeating: ".", count: Self.width - full)
-                + "] \(percent)%  \(byteText(done)) of \(byteText(total)),"
-                + " \(byteText(done * 1000 / milliseconds))/s")
-    }
-
-    /// Draws how much of the backup has been read, and returns its next piece.
-    package mutating func nextPiece(of reader: BackupReader) throws -> Bytes? {
-        let (done, total) = reader.progress
-        update(done: min(done, total), of: total)
-        return try reader.nextPiece()
-    }
-
-    /// Ends the line.
-    package mutating func finish() {
-        if isDrawn { write("\n") }
-        isDrawn = false
+                + "] \(percent)%  \(amount()), \(byteText(done * 1000 / milliseconds))/s")
     }
 
     private mutating func draw(_ text: String) {
         guard isShown else { return }
         isDrawn = true
-        // To the line's beginning, and clear it.
+        // Go to the line's beginning, and clear it.
         write("\r\u{1b}[K" + text)
     }
 
     private func write(_ text: String) {
-        let bytes = Bytes(text.utf8)
-        _ = unsafe bytes.withUnsafeBytes {
-            unsafe Glibc.write(STDERR_FILENO, $0.baseAddress, $0.count)
-        }
+        _ = unsafe Glibc.write(STDERR_FILENO, text, text.utf8.count)
     }
 }

@@ -4,10 +4,32 @@ extension Remedy {
     /// The words that follow a message and a semicolon.
     var advice: String {
         switch self {
-        case .start: "run `martlet start`"
+        case .start: "start it with `martlet start`"
         case .stopFirst: "run `martlet stop` first"
         case .stop: "`martlet stop` stops it"
         case .seeStatus: "see `martlet status`"
+        case .startService(let role): "start it with `systemctl start martlet-\(role)`"
+        case .askStore: "ask `martlet store status`"
+        case .finishRotation: "`martlet certificate rotate-ca` finishes it"
+        case .deleteData: "--delete-data deletes it"
+        case .listNodes: "see `kubectl get nodes`"
+        case .removeLostNode(let node):
+            "if that host is lost for good, run `martlet node remove \(node)`"
+        case .checkCommit: "`martlet changes -A` shows whether it was stored"
+        case .listVolumes: "see `martlet volume list`"
+        case .checkMove: "`martlet volume list` shows whether it has moved"
+        case .recreateClaim: "delete it and create it again"
+        case .restoreClaim(let claim): "run `martlet backup restore --claim \(claim)`"
+        case .saveWithoutServer: "`martlet backup save` needs no server"
+        case .saveSnapshot: "use `martlet store snapshot save`"
+        case .awaitBackup: "it is not cancelled, and `martlet status` shows how it ends"
+        case .nameBackup: "name one from `martlet backup list`"
+        case .restoreAsLocalCluster: "restore it with `martlet up --restore`"
+        case .restoreAsServer: "restore it with `martlet server --cluster-init --restore`"
+        case .startWithMajority:
+            "`martlet start` starts the cluster without loss; --replica N recovers"
+                + " from one all the same"
+        case .recoverAgain: "run `martlet store recover` again"
         }
     }
 }

@@ -1,7 +1,7 @@
 import Host
 package import HostFiles
 import PodRuntime
-import Supervisor
+package import Supervisor
 
 /// The pods of a local cluster whose agents have ended without them, as after a crash.
 package struct AbandonedPods: Sendable {
@@ -10,20 +10,20 @@ package struct AbandonedPods: Sendable {
     package init(_ directory: DataDirectory) { self.directory = directory }
 
     /// Ends them, unless the cluster has been started again, which adopts them.
-    package func endIfStopped() async throws {
+    package func endIfStopped(notify: Notify) async throws {
         guard try await !nodes().isEmpty,
             let lock = try DirectoryLock(path: directory.lockPath, waitingMilliseconds: 0)
         else { return }
         defer { lock.release() }
-        try await end()
+        try await end(notify)
     }
 
-    /// For a supervisor whose children have ended. A failure is printed.
-    package func endBlocking() {
-        do { try blockOn { try await end() } } catch { say("warning: \(error)") }
+    /// For a supervisor whose children have ended. A failure is a warning.
+    package func endBlocking(notify: @escaping Notify) {
+        do { try blockOn { try await end(notify) } } catch { notify(.warning("\(error)")) }
     }
 
-    private func end() async throws {
+    private func end(_ notify: Notify) async throws {
         // Reloaded: a supervisor calls this when it ends.
         let hostFiles: StoredHost = directory.load()
         var problems: [String] = []
@@ -32,7 +32,7 @@ package struct AbandonedPods: Sendable {
                 try await abandonable(after: .seconds(60)) {
                     try await AgentProcess(hostFiles: hostFiles, node: node).stopPods()
                 }
-                say("ended the pods of \(node), whose agent was not running")
+                notify(.progress("ended the pods of \(node), whose agent was not running"))
             } catch {
                 problems.append("the pods of \(node) may still be running: \(error)")
             }

@@ -2,16 +2,17 @@ import AgentCore
 import Host
 package import HostFiles
 package import PodRuntime
-import Supervisor
+package import Supervisor
 
 /// Changes a data directory's imported images, together with those of its running nodes.
 package struct ClusterImages: Sendable {
     private let hostFiles: StoredHost
     private var directory: DataDirectory { hostFiles.directory }
     private let library: ImageLibrary
+    private let notify: Notify
 
-    package init(_ hostFiles: StoredHost) {
-        self.hostFiles = hostFiles
+    package init(_ hostFiles: StoredHost, notify: @escaping Notify) {
+        (self.hostFiles, self.notify) = (hostFiles, notify)
         library = ImageLibrary(dataDirectory: hostFiles.directory.path)
     }
 
@@ -41,11 +42,11 @@ package struct ClusterImages: Sendable {
                 // If this fails as well, the next import deletes the blobs.
                 try? await library.keep(former)
                 await followLibrary()
-                throw HostError("cannot import \(file): \(error)")
+                throw HostError("cannot import \(file)", because: error)
             }
             await followLibrary()
             try await LocalImages.forEachStore(in: hostFiles) { nodes, _ in
-                for image in new { say("\(nodes): imported \(image.name)") }
+                for image in new { notify(.progress("\(nodes): imported \(image.name)")) }
             }
         }
     }
@@ -68,7 +69,7 @@ package struct ClusterImages: Sendable {
             try await LocalImages.forEachStore(in: hostFiles) { nodes, store in
                 for other in others where try await store.find(other.name)?.id == other.id {
                     try await store.untag(other.name)
-                    say("\(nodes): removed \(other.name)")
+                    notify(.progress("\(nodes): removed \(other.name)"))
                 }
                 guard !name.isEmpty, let image: RuntimeImage = try await store.find(name),
                     try await store.remove(name)
@@ -84,7 +85,7 @@ package struct ClusterImages: Sendable {
                     }
                 }
                 isFound = true
-                say("\(nodes): removed \(name)")
+                notify(.progress("\(nodes): removed \(name)"))
             }
             guard isFound else { throw HostError("no node has the image \(name)") }
             try await library.keep(kept)
@@ -97,7 +98,7 @@ package struct ClusterImages: Sendable {
     /// What fails here concerns other images than the command's, so it is a warning.
     private func followLibrary() async {
         do { try await onEveryNode { try await $0.follow() } } catch {
-            say("warning: \(error)", to: 2)
+            notify(.warning("\(error)"))
         }
     }
 

@@ -4,6 +4,7 @@ package import HostFiles
 import NIOCore
 import NIOPosix
 package import PodRuntime
+import Supervisor
 
 /// The image stores of a running local cluster.
 package enum LocalImages {
@@ -43,7 +44,7 @@ package enum LocalImages {
                     clusterID: try RuntimeIdentity.of(node, in: directory, layout), group: group)
                 guard let store else {
                     throw HostError(
-                        "the containerd of \(node) is not running; see `martlet status`")
+                        "the containerd of \(node) is not running", remedy: .seeStatus)
                 }
                 return (node, store)
             }

@@ -58,14 +58,14 @@ struct RotationStepTests {
         var rotation = AuthorityRotation(directory.load())
         rotation.lastStep = .sign
         for _ in 0..<2 {
-            try await rotation.run()
+            try await rotation.run { _ in }
             #expect(try installed().serial == 2)
         }
         rotation.lastStep = .trust
-        let wentBack = (try? await rotation.run()) != nil
+        let wentBack = (try? await rotation.run { _ in }) != nil
         #expect(!wentBack)
         rotation.lastStep = .retire
-        try await rotation.run()
+        try await rotation.run { _ in }
         #expect(try installed().serial == 3)
     }
 }

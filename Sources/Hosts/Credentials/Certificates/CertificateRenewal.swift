@@ -1,5 +1,6 @@
 package import Basics
 package import HostFiles
+import Logging
 import Supervisor
 
 /// Issues the certificates of a cluster anew while it runs; its processes take up what is in the
@@ -28,7 +29,7 @@ package struct CertificateRenewal {
             issuedAt = now
         } catch {
             failedAt = now
-            say("cannot renew the certificates: \(error)")
+            Logger.process.warning("cannot renew the certificates: \(error)")
         }
     }
 }

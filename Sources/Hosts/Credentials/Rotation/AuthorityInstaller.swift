@@ -1,6 +1,7 @@
 import Basics
 import Host
 package import HostFiles
+import Logging
 import Supervisor
 
 /// A supervisor's part in a CA rotation: puts a submitted step in place, has the processes
@@ -33,10 +34,12 @@ package struct AuthorityInstaller {
             }
             try Self.install(pending, in: directory)
             installed = pending.serial
-            say("CA rotation, step \(pending.step): restarting Martlet's processes")
+            Logger.process.info("CA rotation, step \(pending.step): restarting Martlet's processes")
             return true
         } catch {
-            if "\(error)" != lastProblem { say("cannot rotate the CAs: \(error)") }
+            if "\(error)" != lastProblem {
+                Logger.process.warning("cannot rotate the CAs: \(error)")
+            }
             lastProblem = "\(error)"
             return false
         }

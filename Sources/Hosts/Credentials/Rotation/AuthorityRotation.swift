@@ -2,7 +2,7 @@ import Basics
 import Host
 package import HostFiles
 import Objects
-import Supervisor
+package import Supervisor
 
 /// Takes a cluster through the steps of a CA rotation. The hosts keep all its state, so a rotation
 /// that was interrupted goes on where it was, from any server.
@@ -20,7 +20,7 @@ package struct AuthorityRotation {
     package init(_ hostFiles: StoredHost) { self.hostFiles = hostFiles }
 
     /// Returns when every host that is not skipped has taken `lastStep`.
-    package func run() async throws {
+    package func run(notify: Notify) async throws {
         let layout: ClusterLayout = try hostFiles.layout
         guard layout.holdsAllReplicas else {
             throw HostError("\(directory.path) belongs to a store member, which has no CAs")
@@ -35,17 +35,17 @@ package struct AuthorityRotation {
         var state: Authorities = try await newest()
         var isDone: Bool = try isAtGoal(state)
         if state.serial > 0, try await !lagging(behind: state).isEmpty {
-            say("going on with an unfinished rotation; this begins no new one")
-            try await deliver(state)
+            notify(.progress("going on with an unfinished rotation; this begins no new one"))
+            try await deliver(state, notify)
             isDone = state.step == lastStep
         }
         while !isDone {
             if state.step == .trust, pauseSeconds > 0, !layout.isStoreOnly {
-                say("waiting \(pauseSeconds) s for the nodes to give pods the new CA")
+                notify(.progress("waiting \(pauseSeconds) s for the nodes to give pods the new CA"))
                 try await Task.sleep(for: .seconds(pauseSeconds))
             }
             state = try state.next(now: .now())
-            try await deliver(state)
+            try await deliver(state, notify)
             isDone = state.step == lastStep
         }
     }
@@ -114,8 +114,8 @@ package struct AuthorityRotation {
     }
 
     /// Servers restart one at a time. Agents fetch the step themselves once a server has it.
-    private func deliver(_ state: Authorities) async throws {
-        say("step \(state.step) ...")
+    private func deliver(_ state: Authorities, _ notify: Notify) async throws {
+        notify(.progress("step \(state.step) ..."))
         guard directory.isJoinedHost else {
             try state.submit(to: directory)
             return try await wait(for: state) { try await lagging(behind: state) }
@@ -127,7 +127,7 @@ package struct AuthorityRotation {
                     .ask(.rotate, state)
                 return [server.name]
             }
-            say("  \(server.name) has taken it")
+            notify(.progress("  \(server.name) has taken it"))
         }
         try await wait(for: state) { try await lagging(behind: state) }
     }

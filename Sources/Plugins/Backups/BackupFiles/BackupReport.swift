@@ -54,7 +54,7 @@ package struct BackupReport: Sendable {
     /// Checks every byte of a backup that is not encrypted, and that its volumes can be unpacked.
     package static func verifying(_ path: String) throws -> BackupReport {
         let reader = try BackupReader(path)
-        var progress = ProgressBar()
+        let progress = TransferMeter()
         defer { progress.finish() }
         func next() throws -> Bytes? { try progress.nextPiece(of: reader) }
         var contents: BackupContents?

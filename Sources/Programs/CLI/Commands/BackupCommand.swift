@@ -39,11 +39,10 @@ struct BackupCommand: ParsableCommand {
 
         func perform() async throws {
             let (written, failures, problems, notes) = try await onThread {
-                var progress = ProgressBar()
+                let progress = TransferMeter()
                 defer { progress.finish() }
-                return try BackupAdministration(place.directory.load()).takeNow {
-                    progress.say(ChangeText.printable($0))
-                }
+                return try BackupAdministration(place.directory.load()).takeNow(
+                    show: progress.report)
             }
             for location in written { say("wrote \(ChangeText.printable(location))") }
             for note in notes { say("note: \(note)", to: 2) }
@@ -139,7 +138,7 @@ struct BackupCommand: ParsableCommand {
             }
             let staged: String = scratch + "/backup"
             let stopped: BackupReport? = try await onThread {
-                try maker.saveStopped(mode, to: staged, scratch: scratch)
+                try maker.saveStopped(mode, to: staged, scratch: scratch, notify: printNotice)
             }
             let (report, copySource): (BackupReport, GRPCChannel.Endpoint?) =
                 if let stopped { (stopped, nil) } else { try await saveRunning(maker, to: staged) }

@@ -59,7 +59,7 @@ struct CertificateCommand: ParsableCommand {
 
         func perform() async throws {
             let rotation: AuthorityRotation = try rotation()
-            try await rotation.run()
+            try await rotation.run(notify: printNotice)
             say(
                 rotation.lastStep == .retire
                     ? "the CAs are replaced; replace copies of "
@@ -72,7 +72,7 @@ struct CertificateCommand: ParsableCommand {
             let advice: String = "earlier backups have the old CAs, so run `martlet backup save`"
             do {
                 let path: String? = try await RotationBackup(place.directory.load())
-                    .wait(.seconds(min(timeoutSeconds, 86_400) + 30))
+                    .wait(.seconds(min(timeoutSeconds, 86_400) + 30), notify: printNotice)
                 say(path.map { "backed up with the new CAs to \($0)" } ?? hinted(advice))
             } catch {
                 throw CommandError(

@@ -64,7 +64,7 @@ struct ImageCommand: AsyncParsableCommand {
             let source: ImageArchive.Source =
                 from.map { .engine($0, image: file) } ?? .path(file)
             try await ImageArchive.withFile(from: source, in: directory) { path in
-                try await ClusterImages(directory.load()).importArchive(
+                try await ClusterImages(directory.load(), notify: printNotice).importArchive(
                     path, shownAs: file, extraName: image.flatMap { ImageReference($0) },
                     digestNames: await ImageArchive.digestNames(of: source))
             }
@@ -123,7 +123,7 @@ struct ImageCommand: AsyncParsableCommand {
             try await forEachImage(names, toBe: "removed") { name in
                 // A name takes along the others that its import gave the image.
                 guard !gone.contains(ImageReference(name)?.description ?? name) else { return }
-                gone.formUnion(try await ClusterImages(host).remove(name))
+                gone.formUnion(try await ClusterImages(host, notify: printNotice).remove(name))
             }
         }
     }

@@ -26,7 +26,7 @@ struct ResetCommand: ReportingCommand {
         let asks: Bool = deleteData && !yes && isatty(STDIN_FILENO) == 1
         // The question lists backups that may lie in the volumes.
         if asks, geteuid() != 0 { try await SubordinateFiles.enter(for: directory) }
-        try await HostReset(directory.load()).run(deletingData: deleteData) {
+        try await HostReset(directory.load()).run(deletingData: deleteData, notify: printNotice) {
             if asks { try await onThread { try confirmDeletion(of: directory) } }
         }
     }

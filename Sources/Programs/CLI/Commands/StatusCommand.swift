@@ -44,7 +44,7 @@ struct StatusCommand: ReportingCommand, ChoosesCluster {
             let items: [JSON] = checks.map {
                 [
                     "name": .string($0.name), "healthy": .bool($0.isHealthy),
-                    "detail": .string(hinted($0.detail)),
+                    "detail": .string(advised($0.detail, $0.remedy)),
                 ]
             }
             var json: JSON = ["healthy": .bool(isHealthy), "checks": .array(items)]
@@ -52,7 +52,10 @@ struct StatusCommand: ReportingCommand, ChoosesCluster {
             print(json)
         } else {
             var rows: [[String]] = checks.map {
-                [$0.name, $0.isHealthy ? "ok" : "FAILED", hinted(ChangeText.printable($0.detail))]
+                [
+                    $0.name, $0.isHealthy ? "ok" : "FAILED",
+                    advised(ChangeText.printable($0.detail), $0.remedy),
+                ]
             }
             // Scripts take every line for a check, so the number has a row like the others.
             let advice: String = hinted("see `martlet why -A`")

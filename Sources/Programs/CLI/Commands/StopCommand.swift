@@ -33,11 +33,11 @@ struct StopCommand: ReportingCommand, ChoosesCluster {
         guard let running = RunningSupervisor(lockPath: directory.lockPath) else {
             if !directory.hasOnlyFailedToStart { _ = try directory.load().layout }
             await ServiceRestart(directory).endAbandoned()
-            try await AbandonedPods(directory).endIfStopped()
+            try await AbandonedPods(directory).endIfStopped(notify: printNotice)
             return say("the cluster in \(directory.path) is not running")
         }
         try await Self.stop(running, in: directory, hurries: now)
-        try await AbandonedPods(directory).endIfStopped()
+        try await AbandonedPods(directory).endIfStopped(notify: printNotice)
     }
 
     /// Returns when the process has ended.

@@ -41,7 +41,8 @@ struct VolumeCommand: ParsableCommand {
                 let store = try await place.impatientStore()
                 try await onThread {
                     let move = try VolumeMove(
-                        claim: name, in: part.namespace, to: to, place.directory, store: store)
+                        claim: name, in: part.namespace, to: to, place.directory, store: store,
+                        notify: printNotice)
                     guard !move.preview.isEmpty else { return say("\(part) is on \(to) already") }
                     for line in move.preview { say(hinted(ChangeText.printable(line))) }
                     if !yes { try requireConfirmation() }

@@ -1,9 +1,11 @@
 import ArgumentParser
 import Documents
+import Glibc
 import History
 import Host
 import Objects
 import Server
+import Supervisor
 
 struct PlanCommand: ReportingCommand {
     static let configuration = CommandConfiguration(
@@ -167,8 +169,11 @@ struct PlanWorkerCommand: ReportingCommand {
     @Flag var localStorage: Bool = false
 
     func perform() async throws {
-        try await PlanProcess.run(
+        let report: String = try await PlanProcess.run(
             serviceRange: serviceCidr, schedulerFile: schedulerFile,
             hasLocalStorage: localStorage)
+        say(report)
+        // Releasing the copy object by object would only take time.
+        _exit(0)
     }
 }

@@ -119,7 +119,7 @@ struct DeleteCommand: AsyncParsableCommand, ChoosesCluster {
             let reset = try HostReset(hostFiles)
             // Links and rules of that range now belong to another cluster.
             if try !reset.isRangeServed() {
-                return try await reset.run(deletingData: true, confirm: {})
+                return try await reset.run(deletingData: true, notify: printNotice, confirm: {})
             }
         }
         let lock = try DirectoryLock(path: directory.lockPath)
@@ -157,7 +157,7 @@ struct DeleteCommand: AsyncParsableCommand, ChoosesCluster {
         }
         guard case .unreadable(let error) = hostFiles.networkFile else { return hostFiles }
         try warn(error, "its network links and packet rules may remain")
-        try await AbandonedPods(directory).endIfStopped()
+        try await AbandonedPods(directory).endIfStopped(notify: printNotice)
         return nil
     }
 

@@ -43,9 +43,9 @@ package enum PlanProcess {
         }
     }
 
-    /// The child's side: reads a question from standard input, and prints the report.
+    /// The child's side: reads a question from standard input, and returns the report.
     package static func run(serviceRange: String, schedulerFile: String?, hasLocalStorage: Bool)
-        async throws
+        async throws -> String
     {
         alarm(secondsMax)
         _ = nice(10)
@@ -61,10 +61,7 @@ package enum PlanProcess {
             $0 + memory.perByte * $1.value.count
         }
         settings.isOutOfMemory = { residentBytes() > share }
-        say(try await Rehearsal(question, settings).run().description)
-        // Releasing the copy object by object would only take time.
-        fflush(nil)
-        _exit(0)
+        return try await Rehearsal(question, settings).run().description
     }
 
     /// Zero where the kernel does not tell.

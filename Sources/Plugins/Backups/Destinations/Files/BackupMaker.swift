@@ -9,7 +9,7 @@ import Host
 package import HostFiles
 import Keyspace
 import ReplicaCore
-import Supervisor
+package import Supervisor
 import VolumeCopies
 
 /// Writes backups of the cluster in one data directory. All calls block.
@@ -43,7 +43,7 @@ package struct BackupMaker: Sendable {
         }
         guard layout.holdsAllReplicas else {
             throw HostError(
-                "\(directory.path) belongs to a store member; use `martlet store snapshot save`")
+                "\(directory.path) belongs to a store member", remedy: .saveSnapshot)
         }
     }
 
@@ -149,7 +149,7 @@ package struct BackupMaker: Sendable {
         let room = try DiskClaim(.backup, in: Files.folder(of: path), host: directory.path)
         defer { room.release() }
         defer { Files.remove(unchecked) }
-        var progress = ProgressBar()
+        let progress = TransferMeter()
         var done: UInt64 = 0
         defer { progress.finish() }
         defer { activity.withLock { $0 = nil } }
@@ -160,7 +160,7 @@ package struct BackupMaker: Sendable {
                 let piece: Bytes? = try source()
                 done += UInt64(piece?.count ?? 0)
                 let text: String = "saving \(member.name): \(byteText(done)) in all"
-                progress.say(text)
+                progress.report(text)
                 let waits: Bool = piece == nil && mode != .omitted
                 let rest: String =
                     "waiting for the nodes to copy their volumes: \(byteText(done)) saved"
@@ -196,7 +196,7 @@ package struct BackupMaker: Sendable {
     /// If no process of the cluster runs here, saves a backup from the replicas' files and keeps
     /// the cluster from starting meanwhile. Returns nil if one runs.
     package func saveStopped(
-        _ mode: VolumeMode, to path: String, scratch: String
+        _ mode: VolumeMode, to path: String, scratch: String, notify: Notify
     ) throws -> BackupReport? {
         var locks: [DirectoryLock] = []
         defer { for lock in locks { lock.release() } }
@@ -222,7 +222,8 @@ package struct BackupMaker: Sendable {
         }
         guard let best else { throw HostError("\(directory.path) holds no replica's data") }
         if server != nil {
-            say("note: this server is stopped, so the backup has only its own state and volumes")
+            notify(
+                .note("this server is stopped, so the backup has only its own state and volumes"))
         }
         return try save(snapshot: best.path, mode, isRunning: false, to: path)
     }

@@ -6,7 +6,7 @@ import Glibc
 import Host
 package import HostFiles
 import Store
-import Supervisor
+package import Supervisor
 
 /// The backup that follows a CA rotation. Once the new CAs sign, hosts do not accept a cluster that
 /// is restored from an earlier backup.
@@ -37,7 +37,7 @@ package struct RotationBackup: Sendable {
 
     /// Waits for this server's schedule to take the backup, and returns its path. Nil if none is
     /// needed or no schedule runs.
-    package func wait(_ patience: Duration) async throws -> String? {
+    package func wait(_ patience: Duration, notify: Notify) async throws -> String? {
         guard RunningSupervisor(lockPath: directory.lockPath) != nil,
             try hostFiles.hasBackupSchedule(), try lastStep() != nil
         else { return nil }
@@ -52,7 +52,7 @@ package struct RotationBackup: Sendable {
                 else { continue }
                 let report = try BackupIndex(directory).report(of: "\(folder)/\(file)")
                 for record in report.contents?.shortfalls ?? [] {
-                    say("note: the backup is incomplete: \(record.line)")
+                    notify(.note("the backup is incomplete: \(record.line)"))
                 }
                 return "\(folder)/\(file)"
             }

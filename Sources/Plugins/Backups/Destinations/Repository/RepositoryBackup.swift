@@ -105,7 +105,7 @@ package struct RepositoryBackup: Sendable {
         let loss = RepositoryError(
             listing.restic.location, .damaged, "backup \(item.id) has lost \(subject)")
         guard let snapshot = listing.snapshot(of: part) else { throw loss }
-        var progress = ProgressBar()
+        let progress = TransferMeter()
         defer { progress.finish() }
         var done: UInt64 = 0
         try listing.restic.read(RepositoryListing.dump(snapshot)) { source in
@@ -115,7 +115,7 @@ package struct RepositoryBackup: Sendable {
                     return nil
                 }
                 done += UInt64(piece.count)
-                progress.update(done: min(done, part.bytes), of: part.bytes)
+                progress.update(done: done, of: part.bytes)
                 return piece
             }
         }

@@ -1,3 +1,4 @@
+import BackupFiles
 import BackupPlanner
 import Basics
 package import Catalogue
@@ -24,9 +25,10 @@ package struct BackupAdministration: Sendable {
     ) {
         var deadline = BackupProgress.Deadline(now: .now())
         _ = try BackupMaker(hostFiles)
-        let advice = "`martlet backup save` needs no server"
         func isRunning() -> Bool { RunningSupervisor(lockPath: directory.lockPath) != nil }
-        guard isRunning() else { throw HostError("the cluster is not running; \(advice)") }
+        guard isRunning() else {
+            throw HostError("the cluster is not running", remedy: .saveWithoutServer)
+        }
         // The clock keeps a number from returning after the journal was deleted.
         let number = try BackupJournal.update(directory) {
             $0.requested = max($0.requested.saturatingAdd(1), WallTime.now().seconds)
@@ -37,7 +39,7 @@ package struct BackupAdministration: Sendable {
             }
         } catch {
             throw HostError(
-                "\(error): it has no quorum, or takes no backups; \(advice)")
+                "\(error): it has no quorum, or takes no backups", remedy: .saveWithoutServer)
         }
         while isRunning() {
             let journal = try BackupJournal.read(directory)
@@ -51,8 +53,7 @@ package struct BackupAdministration: Sendable {
             let progress: BackupProgress? = BackupProgress.read(directory)
             if let progress { show(progress.activity) }
             if let reason: String = deadline.check(progress, now: .now()) {
-                throw HostError(
-                    "\(reason); it is not cancelled, and `martlet status` shows how it ends")
+                throw HostError(reason, remedy: .awaitBackup)
             }
             try blockOn { try await Task.sleep(for: .milliseconds(200)) }
         }
@@ -92,7 +93,7 @@ package struct BackupAdministration: Sendable {
                 $0.pending = $0.pending.suffix(20) + [.init(location: own, reading: reading)]
             }
         } catch {
-            say("warning: the result is not recorded: \(error)", to: 2)
+            TransferEvent.notice(.warning("the result is not recorded: \(error)")).report()
         }
     }
 

@@ -21,7 +21,7 @@ struct BackupUnpacker {
     /// - Parameter snapshot: where the snapshot goes.
     @discardableResult
     func run(_ reader: BackupReader, snapshot: String) throws -> BackupContents {
-        var progress = ProgressBar()
+        let progress = TransferMeter()
         defer { progress.finish() }
         func next() throws -> Bytes? { try progress.nextPiece(of: reader) }
         try Files.makeDirectories(staging.pkiPath)

@@ -141,9 +141,7 @@ package struct ClusterRecovery {
         }
         guard whole <= members / 2 else {
             throw HostError(
-                "\(whole) of \(members) replicas are here, a majority: `martlet up`"
-                    + " starts the cluster without loss; --replica N recovers from one all the same"
-            )
+                "\(whole) of \(members) replicas are here, a majority", remedy: .startWithMajority)
         }
         return best.number
     }

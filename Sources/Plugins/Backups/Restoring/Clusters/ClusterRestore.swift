@@ -78,7 +78,7 @@ package struct ClusterRestore {
             try restore.prepare(request, on: host, options)
         } catch {
             restore.rollBack()
-            throw HostError("nothing is restored: \(HostError(wrapping: error).message)")
+            throw HostError("nothing is restored", because: error)
         }
         return restore
     }
@@ -173,8 +173,8 @@ package struct ClusterRestore {
         if case .snapshots = resolved { isStoreOnly = !stored.isKubernetes }
         guard !isStoreOnly || !host.isJoined else {
             throw HostError(
-                "this is a store without Martlet's Kubernetes objects; restore it with"
-                    + " `martlet up --restore`")
+                "this is a store without Martlet's Kubernetes objects",
+                remedy: .restoreAsLocalCluster)
         }
         try host.checkMayBecome(volumes.server, nodes: stored.nodeNames)
         // A copy changes the nodes of the volumes, by which the backups know them.
@@ -254,11 +254,10 @@ package struct ClusterRestore {
     ) throws -> Restore {
         let header: BackupFile.Header = try BackupReader(chosen.path).header
         guard header.server.isEmpty != isJoined else {
-            throw HostError(
-                isJoined
-                    ? "this is a backup of `martlet up`; restore it with `martlet up --restore`"
-                    : "this is a backup of the server \(header.server); restore it with"
-                        + " `martlet server --cluster-init --restore`")
+            throw isJoined
+                ? HostError("this is a backup of a local cluster", remedy: .restoreAsLocalCluster)
+                : HostError(
+                    "this is a backup of the server \(header.server)", remedy: .restoreAsServer)
         }
         try volumes.open(chosen.path, shown: chosen.shown)
         let saved: String = volumes.snapshot

@@ -1,6 +1,7 @@
 import Basics
 import Host
 package import HostFiles
+import Supervisor
 
 /// Puts the replicas of a recovered cluster in the place of the old ones: all of them, or none.
 ///
@@ -42,7 +43,7 @@ package struct ReplicaExchange {
     package func requireFinished() throws {
         guard try interrupted() != nil else { return }
         throw HostError(
-            "`martlet store recover` was interrupted in \(directory.path); run it again")
+            "a recovery was interrupted in \(directory.path)", remedy: .recoverAgain)
     }
 
     /// Brings back the old replicas after an exchange that was interrupted.

@@ -110,9 +110,9 @@ package struct RepositorySource: Sendable {
         }
         var lines: [String] = []
         if id == nil {
-            var progress = ProgressBar()
+            let progress = TransferMeter()
             defer { progress.finish() }
-            progress.say("restic reads the whole repository")
+            progress.report("restic reads the whole repository")
             let reading = try RepositoryCheck(listing: listing) { try listing.open($0) }.read(
                 .everything)
             administration?.note(reading, of: restic.location)

@@ -188,7 +188,7 @@ struct RestoreSource {
     private func fetch(_ file: BackupRemote) throws -> Chosen {
         let path: String = scratch + "/downloaded"
         _ = try identity(file.description)
-        say("downloading \(file)")
+        TransferEvent.notice(.progress("downloading \(file)")).report()
         Files.remove(scratch + "/decrypted")
         defer { Files.remove(path) }
         try DiskClaim(.download, in: scratch, host: nil).givingUp(path) {

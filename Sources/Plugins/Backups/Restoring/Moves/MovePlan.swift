@@ -6,6 +6,7 @@ package import Objects
 import Reconciling
 import Rewinding
 import Scheduler
+import Supervisor
 import Views
 import VolumeCopies
 
@@ -42,10 +43,10 @@ package struct MovePlan {
         }
         let subject = "claim \(namespace)/\(name)"
         guard let claim = view.object(.persistentVolumeClaim, namespace, name) else {
-            throw HostError("there is no \(subject); see `martlet volume list`")
+            throw HostError("there is no \(subject)", remedy: .listVolumes)
         }
         guard let node = view.object(.node, "", target) else {
-            throw HostError("there is no node \(target); see `kubectl get nodes`")
+            throw HostError("there is no node \(target)", remedy: .listNodes)
         }
         guard volume(of: name) != nil else {
             throw HostError("\(subject) is not bound to a volume of local-path")

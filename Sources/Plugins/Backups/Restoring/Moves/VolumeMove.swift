@@ -11,7 +11,7 @@ import Kinds
 import KubernetesClient
 import Objects
 package import Store
-import Supervisor
+package import Supervisor
 import VolumeCopies
 
 /// Takes a claim's local volume to another node: the shell of `MoveStep`. All calls block.
@@ -35,6 +35,7 @@ package final class VolumeMove {
     private let survey: () throws -> MovePlan
     private let plan: MovePlan
     private let parts: [Part]
+    private let notify: Notify
     private var record: MoveRecord
     private var mirrors: [VolumeMirror] = []
     private var renewal: Task<Void, Never>?
@@ -46,7 +47,7 @@ package final class VolumeMove {
     /// Changes nothing, and throws if the move cannot work.
     package init(
         claim: String, in namespace: String, to target: String, _ directory: DataDirectory,
-        store: any Store
+        store: any Store, notify: @escaping Notify
     ) throws {
         let (client, nodes) = (MoveClient(directory), NodeVolumes(directory: directory))
         let survey = { () throws -> MovePlan in
@@ -57,7 +58,7 @@ package final class VolumeMove {
         }
         var plan = try survey()
         if try Self.isMoving(plan, store) {
-            say("waiting for an earlier move to end")
+            notify(.progress("waiting for an earlier move to end"))
             try waitUntil("another move still has the volume", seconds: 60) {
                 try !Self.isMoving(plan, store)
             }
@@ -68,17 +69,16 @@ package final class VolumeMove {
             let new = VolumePlace(node: target, name: "pvc-" + Names.uid(using: &random))
             try nodes.call(.keep, new)
             guard let (old, bytes) = try nodes.measure(volume) else {
-                throw HostError(
-                    "claim \(volume.claim) has no directory on \(volume.node)"
-                        + (volume.isUnused
-                            ? ", since no pod has used it; delete it and create it again"
-                            : "; run `martlet backup restore --claim \(volume.claim)`"))
+                let absence: String = "claim \(volume.claim) has no directory on \(volume.node)"
+                throw volume.isUnused
+                    ? HostError(absence + ", since no pod has used it", remedy: .recreateClaim)
+                    : HostError(absence, remedy: .restoreClaim(volume.claim))
             }
             return Part(volume: volume, source: old, target: new, bytes: bytes)
         }
         record = MoveRecord(id: Names.uid(using: &random), volumes: plan.volumes.map(\.name))
         (self.namespace, self.target, self.store, self.plan) = (namespace, target, store, plan)
-        (self.client, self.nodes, self.survey) = (client, nodes, survey)
+        (self.client, self.nodes, self.survey, self.notify) = (client, nodes, survey, notify)
         swap = VolumeSwap(directory)
         if !parts.isEmpty { try commit(isDryRun: true) }
     }
@@ -111,8 +111,7 @@ package final class VolumeMove {
             guard !failed.contains(.lift),
                 let volumes = try? client.list(.persistentVolume)
             else {
-                let hint = "`martlet volume list` shows whether it has moved"
-                throw HostError((reasons + problems + [hint]).joined(separator: "; "))
+                throw HostError((reasons + problems).joined(separator: "; "), remedy: .checkMove)
             }
             isCommitted = volumes.contains { $0.name == parts.first?.target.name }
         }
@@ -136,14 +135,14 @@ package final class VolumeMove {
             record.pods = pods.filter { $0.controllerOwner == nil && !$0.isBeingDeleted }
             try announce()
         case .stop:
-            say("stopping \(counted(pods.count, "pod"))")
+            notify(.progress("stopping \(counted(pods.count, "pod"))"))
             try client.stop(pods)
         case .copyRest:
             client.disconnect()
             _ = try pass("copying the rest and verifying", isLast: true)
             try swap.verify()
         case .commit:
-            say("switching to \(target)")
+            notify(.progress("switching to \(target)"))
             try commit(isDryRun: false)
             isCommitted = true
         case .lift: try client.lift(record)
@@ -169,23 +168,15 @@ package final class VolumeMove {
         else { throw HostError("the claim or its pods have changed during the copy") }
     }
 
-    /// Returns the bytes that were sent. Without a terminal, it prints a line every ten seconds.
+    /// Returns the bytes that were sent.
     private func pass(_ title: String, isLast: Bool) throws -> UInt64 {
-        say(title)
+        notify(.progress(title))
         var sent: UInt64 = 0
         for (part, mirror) in zip(parts, mirrors) {
-            var (bar, lastLine) = (ProgressBar(), MonotonicTime.now())
-            defer { bar.finish() }
-            sent += try mirror.pass(isLast: isLast) { covered in
-                // The size is that of the preview, and the volume may have grown.
-                let done = min(covered, part.bytes)
-                bar.update(done: done, of: part.bytes)
-                guard !bar.isShown, MonotonicTime.now().milliseconds(since: lastLine) >= 10_000
-                else { return }
-                say("\(part.volume.claim): \(byteText(done)) of \(byteText(part.bytes))")
-                lastLine = .now()
-            }
-            bar.update(done: part.bytes, of: part.bytes)
+            let meter = TransferMeter(subject: part.volume.claim)
+            defer { meter.finish() }
+            sent += try mirror.pass(isLast: isLast) { meter.update(done: $0, of: part.bytes) }
+            meter.update(done: part.bytes, of: part.bytes)
             if isLast { swap.keep(part.target) }
         }
         return sent

@@ -1,6 +1,7 @@
 import Destinations
 import Host
 package import HostFiles
+import Supervisor
 
 extension BackupListing {
     /// Where a part comes from if the command names no source: the cluster's repository, the folder
@@ -14,7 +15,7 @@ extension BackupListing {
         }
         let remote = settings.remoteText
         guard let source = folder(of: "backup+volumes") ?? remote ?? folder(of: "backup") else {
-            throw HostError("this server has no backup; name one from `martlet backup list`")
+            throw HostError("this server has no backup", remedy: .nameBackup)
         }
         return source
     }

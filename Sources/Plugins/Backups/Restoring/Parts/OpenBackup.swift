@@ -97,7 +97,7 @@ struct OpenBackupFile: OpenBackup {
         let reader = try BackupReader(path)
         guard reader.header == header else { throw HostError("\(shown) has been replaced") }
         if salvages { try reader.salvage() }
-        var progress = ProgressBar()
+        let progress = TransferMeter()
         defer { progress.finish() }
         func next() throws -> Bytes? { try progress.nextPiece(of: reader) }
         var wanted: Set<VolumePlace> = places

@@ -6,6 +6,7 @@ import Documents
 import Host
 import HostFiles
 import Objects
+import Supervisor
 import VolumeCopies
 
 /// Restores a namespace, or claims of one, into the running cluster in one commit. All calls block.
@@ -114,7 +115,7 @@ final class PartRecovery {
             let place = VolumePlace(node: node, name: name)
             do { try swap.probe(place) } catch {
                 throw HostError(
-                    "\(error); if that host is lost for good, run `martlet node remove \(node)`")
+                    "\(error)", remedy: .removeLostNode(node))
             }
             places[claim] = place
         }

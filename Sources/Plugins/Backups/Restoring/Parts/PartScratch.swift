@@ -1,3 +1,4 @@
+import BackupFiles
 import Glibc
 import Host
 import Supervisor
@@ -22,7 +23,7 @@ struct PartScratch: Sendable {
             let doomed: String = path + "/interrupted"
             try? Files.rename(path + "/" + Self.treeName, to: doomed)
             Files.remove(path)
-            say("error: interrupted", to: STDERR_FILENO)
+            TransferEvent.interrupted.report()
             _exit(1)
         }
     }

@@ -75,7 +75,7 @@ package struct PartWorkflow {
         case .unattended: break
         }
         do { for step in steps { try step.recovery.stage() } } catch {
-            throw HostError("nothing was changed: \(HostError(wrapping: error).message)")
+            throw HostError("nothing was changed", because: error)
         }
         var problems: [String] = []
         for (index, step) in steps.enumerated() {

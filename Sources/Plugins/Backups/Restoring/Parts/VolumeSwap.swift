@@ -8,6 +8,7 @@ import Host
 import HostFiles
 import KubernetesClient
 import Objects
+import Supervisor
 import Views
 import VolumeCopies
 
@@ -80,7 +81,7 @@ final class VolumeSwap: Sendable {
         {
             throw refusal
         } catch {
-            throw HostError("\(error); `martlet changes -A` shows whether it was stored")
+            throw HostError("\(error)", remedy: .checkCommit)
         }
     }
 

@@ -92,7 +92,7 @@ final class DatabaseDownload: GRPCClientReceiver, @unchecked Sendable {
     private let ended: @Sendable (Result<Done, GRPCStatus>) -> Void
     private var done = Done()
     private var failure: String?
-    private var progress = ProgressBar()
+    private let progress: TransferMeter = .init()
     private let owner: OwningThread = OwningThread()
     private let stream = Locked<GRPCClientStream?>(nil)
 

@@ -61,7 +61,7 @@ struct SnapshotDownload {
 
     private let connection: StoreConnection
     private let file: DownloadFile
-    private var progress = ProgressBar()
+    private let progress: TransferMeter = .init()
     /// The replicas to ask, in this order.
     var endpoints: [GRPCChannel.Endpoint]
     /// Set if no quorum confirmed the snapshot: the replica whose copy it is.
@@ -107,7 +107,7 @@ struct SnapshotDownload {
     ) async throws(HostError) -> Bool {
         let channel = connection.channel(to: endpoint)
         defer { channel.close() }
-        progress.say("\(endpoint.address) makes a snapshot ...")
+        progress.report("\(endpoint.address) makes a snapshot ...")
         var reason: String = "\(endpoint.address): "
         switch await open(channel, to: endpoint, isCopy: isCopy) {
         case .success(let note):
@@ -133,7 +133,7 @@ struct SnapshotDownload {
         else { return false }
         let channel = connection.channel(to: note.endpoint)
         defer { channel.close() }
-        progress.say("goes on at \(byteText(received)) ...")
+        progress.report("goes on at \(byteText(received)) ...")
         guard let reason = try await read(note, from: received, channel) else { return true }
         reasons.append("\(note.endpoint.address): \(reason)")
         return false
@@ -187,7 +187,7 @@ struct SnapshotDownload {
             case .failure(let status):
                 failures += 1
                 if failures == Self.patience || status.code == .notFound { return status.message }
-                progress.say("the connection broke at \(byteText(offset)): once more ...")
+                progress.report("the connection broke at \(byteText(offset)): once more ...")
                 try? await Task.sleep(for: .milliseconds(Self.pauseMilliseconds))
             }
         }

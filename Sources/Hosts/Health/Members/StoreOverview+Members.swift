@@ -2,11 +2,8 @@ import Host
 import Raft
 import ReplicaCore
 
-/// What `martlet store status` prints.
+/// The state of each member, and of the quorum.
 extension StoreOverview {
-    /// The heading, and the cells of `memberRows`.
-    package var rows: [[String]] { [MemberRow.heading] + memberRows.map(\.cells) }
-
     /// A row for each named endpoint, and then a row for each other member.
     package var memberRows: [MemberRow] {
         let members: [ReplicaMember] = members
