@@ -10,7 +10,7 @@ import unittest
 from cluster import ROOT, run
 
 sys.path.append(str(ROOT / "tools"))
-from linting import layers, settings, typed
+from linting import layers, printing, settings, typed
 
 FAULTS = [
     ("tools/unused.py", "import os\n", "F401"),
@@ -111,6 +111,17 @@ class CheckTests(unittest.TestCase):
         self.assertEqual(re.findall(r"lint: \S+New.swift:(\d+): ", done.out),
                          ["5", "6", "7", "8", "9", "10"])
 
+    def test_only_the_command_line_prints_and_words_commands(self):
+        allowed = ['// print("x")', 'log.warning("say(x); run `martlet stop`")', "table.print()",
+                   'throw HostError("it belongs to `martlet up`", remedy: .stop)']
+        refused = ['print("x")', 'say("x")', "Glibc.write(STDERR_FILENO, bytes, 1)",
+                   'throw HostError(text(1) + "; run `martlet stop`")',
+                   'notify(.note("see `kubectl get nodes`"))']
+        text = "".join(line + "\n" for line in allowed + refused)
+        for folder, lines in ("Hosts/Launcher", ["5", "6", "7", "8", "9"]), ("Programs/CLI", []):
+            done = self.lint(self.write(f"Sources/{folder}/New.swift", text))
+            self.assertEqual(re.findall(r"New.swift:(\d+): only the CLI", done.out), lines)
+
     def test_a_target_declares_exactly_what_it_imports(self):
         self.write("Low/Low.swift", "import Glibc\n")
         self.write("High/High.swift", "import Low\n")
@@ -148,7 +159,7 @@ class CheckTests(unittest.TestCase):
 
     def test_every_path_that_a_rule_names_exists(self):
         files = [str(path.relative_to(ROOT)) for path in ROOT.glob("Sources/**/*.swift")]
-        named = [*typed.GUARDED, *settings.EDGES, *settings.CHECKED,
+        named = [*typed.GUARDED, *settings.EDGES, *settings.CHECKED, *printing.MAY_PRINT,
                  *(path for paths in layers.OUT_OF_REACH.values() for path in paths),
                  *re.findall(r"Sources/[\w/]+", (ROOT / "tools/lint").read_text())]
         self.assertEqual([start for start in named
