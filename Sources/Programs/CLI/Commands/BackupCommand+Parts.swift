@@ -143,7 +143,9 @@ extension BackupCommand {
         private func report(_ event: PartWorkflow.Event) throws {
             switch event {
             case .previewed(let preview):
-                for line in preview.lines { say(ChangeText.printable(InputPath.named(in: line))) }
+                for line in Self.lines(of: preview) {
+                    say(ChangeText.printable(InputPath.named(in: line)))
+                }
                 showChanges(preview)
                 if newName == nil { try warnOfMissingTrash(on: Array(preview.answer.nodes.values)) }
             case .changed(let preview):
@@ -169,6 +171,17 @@ extension BackupCommand {
             say(
                 "warning: the trash keeps nothing, so no undo brings replaced data back; to keep"
                     + hinted(" it, first run `martlet config set volume-trash-retention 24h`"))
+        }
+
+        /// What comes from where, with the notes and warnings.
+        private static func lines(of preview: PartPreview) -> [String] {
+            let target: PartName = preview.target
+            let objects = preview.originOfObjects.map { ["\(target) gets its objects from \($0)"] }
+            let volumes: [String] = preview.volumes.map {
+                "claim \(target.namespace)/\($0.claim) gets its data on \($0.node) from \($0.origin)"
+            }
+            return (objects ?? []) + volumes + preview.notes.map { "note: \($0)" }
+                + preview.warnings.map { "warning: \($0)" }
         }
 
         private func showChanges(_ preview: PartPreview) {

@@ -43,13 +43,26 @@ struct VolumeCommand: ParsableCommand {
                     let move = try VolumeMove(
                         claim: name, in: part.namespace, to: to, place.directory, store: store,
                         notify: printNotice)
-                    guard !move.preview.isEmpty else { return say("\(part) is on \(to) already") }
-                    for line in move.preview { say(hinted(ChangeText.printable(line))) }
+                    guard !move.parts.isEmpty else { return say("\(part) is on \(to) already") }
+                    for line in preview(of: move) { say(hinted(ChangeText.printable(line))) }
                     if !yes { try requireConfirmation() }
                     try move.run()
                     say("moved \(part) to \(to)")
                 }
             }
+        }
+
+        private func preview(of move: VolumeMove) -> [String] {
+            let volumes: [String] = move.parts.map { part in
+                "claim \(part.volume.claim) (\(byteText(part.bytes))) will move from"
+                    + " \(part.source.node) to \(to); the old copy "
+                    + (part.volume.isRetained
+                        ? "stays in the retained volume \(part.volume.name)" : "goes to the trash")
+            }
+            let shared: [String] =
+                volumes.count > 1 ? ["these claims move together, since pods share them"] : []
+            return volumes + move.plan.pods.map { "pod/\($0.name) will be stopped and replaced" }
+                + (shared + move.plan.notes).map { "note: " + $0 }
         }
     }
 

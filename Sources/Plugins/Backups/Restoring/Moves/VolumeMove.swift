@@ -1,6 +1,6 @@
 import BackupFiles
 import Basics
-import Catalogue
+package import Catalogue
 import Credentials
 import Destinations
 import Documents
@@ -12,15 +12,15 @@ import KubernetesClient
 import Objects
 package import Store
 package import Supervisor
-import VolumeCopies
+package import VolumeCopies
 
 /// Takes a claim's local volume to another node: the shell of `MoveStep`. All calls block.
 package final class VolumeMove {
-    private struct Part {
-        let volume: LocalVolume
-        let source: VolumePlace
+    package struct Part {
+        package let volume: LocalVolume
+        package let source: VolumePlace
         let target: VolumePlace
-        let bytes: UInt64
+        package let bytes: UInt64
     }
 
     /// The pods stop after a pass that sent less than this, or hardly less than the one before.
@@ -33,8 +33,9 @@ package final class VolumeMove {
     private let nodes: NodeVolumes
     private let swap: VolumeSwap
     private let survey: () throws -> MovePlan
-    private let plan: MovePlan
-    private let parts: [Part]
+    package let plan: MovePlan
+    /// Empty if the claim is on the target already.
+    package let parts: [Part]
     private let notify: Notify
     private var record: MoveRecord
     private var mirrors: [VolumeMirror] = []
@@ -81,19 +82,6 @@ package final class VolumeMove {
         (self.client, self.nodes, self.survey, self.notify) = (client, nodes, survey, notify)
         swap = VolumeSwap(directory)
         if !parts.isEmpty { try commit(isDryRun: true) }
-    }
-
-    /// What `run` will do. Empty if the claim is on the target already.
-    package var preview: [String] {
-        let volumes = parts.map { part in
-            "claim \(part.volume.claim) (\(byteText(part.bytes))) will move from"
-                + " \(part.source.node) to \(target); the old copy "
-                + (part.volume.isRetained
-                    ? "stays in the retained volume \(part.volume.name)" : "goes to the trash")
-        }
-        let shared = parts.count > 1 ? ["these claims move together, since pods share them"] : []
-        return volumes + plan.pods.map { "pod/\($0.name) will be stopped and replaced" }
-            + (shared + plan.notes).map { "note: " + $0 }
     }
 
     /// Throws unless the move is complete. The error says which copy is in use.

@@ -121,7 +121,7 @@ final class PartRecovery {
         }
         let volumes: [PartPreview.Volume] = found.plan.choices.compactMap { one in
             let claim: String = target == found.name ? one.claim : target.claim ?? one.claim
-            return places[one.claim].map { .init(claim: claim, node: $0.node, choice: one) }
+            return places[one.claim].map { .init(claim: claim, node: $0.node, origin: one.origin) }
         }
         return PartPreview(
             target: target, originOfObjects: found.origin, volumes: volumes,
