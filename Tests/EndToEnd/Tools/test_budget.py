@@ -26,7 +26,7 @@ TABLE = table.read()
 JOBS = table.with_costs(catalogue.jobs("budget", Host()), TABLE)
 COVERED = catalogue.coverage(JOBS, TABLE)
 REQUIRED = {job.name for job in JOBS if not job.is_optional}
-CHANGES = {"ingress": "Sources/Plugins/Ingress/New.swift",
+CHANGES = {"ingress": "Sources/Plugins/Network/Ingress/New.swift",
            "backups": "Sources/Plugins/Backups/Destinations/New.swift",
            "agent": "Sources/Plugins/NodeAgent/AgentCore/New.swift"}
 
