@@ -50,8 +50,7 @@ extension EtcdMember {
         return layout
     }
 
-    private func replicaDirectory(_ layout: ClusterLayout) throws(CommandError) -> ReplicaDirectory
-    {
+    private func replicaDirectory(_ layout: ClusterLayout) throws(HostError) -> ReplicaDirectory {
         ReplicaDirectory(directory.replicaPath(try own(in: layout).number))
     }
 
@@ -76,11 +75,11 @@ extension EtcdMember {
         return isReady ? layout : nil
     }
 
-    private func mustAsk(_ layout: ClusterLayout) throws(CommandError) -> Bool {
+    private func mustAsk(_ layout: ClusterLayout) throws(HostError) -> Bool {
         let replica: ReplicaDirectory = try replicaDirectory(layout)
         guard !layout.isBootstrapped, !Files.exists(replica.identity) else { return false }
         guard layout.replicas.count > 1 || !options.isExisting else {
-            throw CommandError(
+            throw HostError(
                 "--initial-cluster-state existing: \(directory.path) holds no member, and"
                     + " --initial-cluster names nobody else who could take it in: give it all"
                     + " members, as `etcdctl member add` prints them")
@@ -107,7 +106,7 @@ extension EtcdMember {
     private func peerConfiguration(
         _ layout: ClusterLayout, _ server: ServerOptions, _ log: Logger,
         _ group: MultiThreadedEventLoopGroup
-    ) throws(CommandError) -> ReplicaConfiguration {
+    ) throws(HostError) -> ReplicaConfiguration {
         var configuration = ReplicaConfiguration(
             directory: try replicaDirectory(layout).path, clusterID: layout.clusterID,
             name: options.name, members: layout.members, tls: server.peerTLS, group: group, seed: 0)

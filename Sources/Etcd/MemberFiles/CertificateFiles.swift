@@ -10,14 +10,14 @@ package enum CertificateFiles {
     /// What this process shows of itself. Others may be put in the files' place while it runs.
     package static func shown(
         certificate: String, key: String
-    ) throws(CommandError) -> TLSCertificate {
+    ) throws(HostError) -> TLSCertificate {
         do throws(HTTPError) {
             return try FolderLock.reading(key) { () throws(HTTPError) in
                 try TLSCertificate(chainPath: certificate, keyPath: key, log: .process)
             }
         } catch {
             let named: String = error.message.contains(certificate) ? certificate : key
-            throw CommandError(error.message + remark(on: named))
+            throw HostError(error.message + remark(on: named))
         }
     }
 
@@ -34,7 +34,7 @@ package enum CertificateFiles {
     package static func own(
         _ folder: String, _ replica: String, _ name: String, authority: String,
         log: Logger
-    ) throws(CommandError) -> (certificate: TLSCertificate, authorityPEM: String) {
+    ) throws(HostError) -> (certificate: TLSCertificate, authorityPEM: String) {
         let path = "\(folder)/\(replica)/\(name).crt"
         let certificate = try shown(certificate: path, key: "\(folder)/\(replica)/\(name).key")
         let pair = CertificatePair(
@@ -42,7 +42,7 @@ package enum CertificateFiles {
         let authorityPath = "\(folder)/\(authority).crt"
         let authorityPEM = try self.authority(authorityPath)
         guard pair.isSigned(by: authorityPEM) else {
-            throw CommandError("\(path) is not signed by \(authorityPath)")
+            throw HostError("\(path) is not signed by \(authorityPath)")
         }
         for (path, text) in [(path, pair.certificatePEM), (authorityPath, authorityPEM)] {
             if let reason = CertificatePair.invalidity(text, at: .now()) {
@@ -57,7 +57,7 @@ package enum CertificateFiles {
         _ folder: String, _ replica: String, _ name: String, authority: String,
         clientCertificates: TLSServerOptions.ClientCertificates = .optional,
         log: Logger
-    ) throws(CommandError) -> TLSServerOptions {
+    ) throws(HostError) -> TLSServerOptions {
         let (certificate, authorityPEM) = try own(
             folder, replica, name, authority: authority, log: log)
         return TLSServerOptions(
@@ -68,10 +68,10 @@ package enum CertificateFiles {
     /// Two files that belong together, of whoever signs with them.
     package static func pair(
         certificate: String, key: String
-    ) throws(CommandError) -> CertificatePair {
+    ) throws(HostError) -> CertificatePair {
         // During a rotation the file also has the CA that does not sign.
         let (text, keyText): (String, String) = try FolderLock.reading(key) {
-            () throws(CommandError) in (try Files.loadText(certificate), try Files.loadText(key))
+            () throws(HostError) in (try Files.loadText(certificate), try Files.loadText(key))
         }
         let pair = CertificatePair(
             certificatePEM: certificates(in: text).first ?? text, keyPEM: keyText)
@@ -80,10 +80,10 @@ package enum CertificateFiles {
         } catch {
             switch error {
             case .certificate:
-                throw CommandError(
+                throw HostError(
                     "\(certificate) is not a certificate in PEM" + remark(on: certificate))
-            case .key: throw CommandError("\(key) is not a private key in PEM" + remark(on: key))
-            case .foreignKey: throw CommandError("\(key) is not the key of \(certificate)")
+            case .key: throw HostError("\(key) is not a private key in PEM" + remark(on: key))
+            case .foreignKey: throw HostError("\(key) is not the key of \(certificate)")
             }
         }
         return pair
@@ -101,10 +101,10 @@ package enum CertificateFiles {
         return blocks
     }
 
-    package static func authority(_ path: String) throws(CommandError) -> String {
+    package static func authority(_ path: String) throws(HostError) -> String {
         let text = try Files.loadText(path)
         guard CertificatePair.isCertificate(text) else {
-            throw CommandError("\(path) is not a certificate in PEM" + remark(on: path))
+            throw HostError("\(path) is not a certificate in PEM" + remark(on: path))
         }
         return text
     }

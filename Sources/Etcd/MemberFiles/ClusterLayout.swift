@@ -120,9 +120,9 @@ package struct ClusterLayout: Sendable, Hashable {
         (isPlaintext ? "http" : "https") + "://\(replica.host):\(replica.storePort)"
     }
 
-    package func replica(_ number: Int) throws(CommandError) -> Replica {
+    package func replica(_ number: Int) throws(HostError) -> Replica {
         guard let found = replicas.first(where: { $0.number == number }) else {
-            throw CommandError("there is no replica \(number): the cluster has \(replicas.count)")
+            throw HostError("there is no replica \(number): the cluster has \(replicas.count)")
         }
         return found
     }
@@ -245,8 +245,8 @@ extension ClusterLayout {
         return json
     }
 
-    init(json: JSON) throws(CommandError) {
-        func fail(_ field: String) -> CommandError { CommandError("bad \(field)") }
+    init(json: JSON) throws(HostError) {
+        func fail(_ field: String) -> HostError { HostError("bad \(field)") }
         func port(_ value: JSON) -> Int? {
             value.intValue.flatMap { UInt16(exactly: $0) }.map { Int($0) }
         }

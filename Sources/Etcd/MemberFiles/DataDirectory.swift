@@ -23,10 +23,8 @@ package struct DataDirectory: Codable, Sendable, Hashable {
 
     package var hasLayout: Bool { Files.isListed(layoutPath) }
 
-    private var noCluster: CommandError {
-        var error = CommandError("\(path) holds no cluster: there is no cluster.json")
-        error.directoryWithoutCluster = path
-        return error
+    private var noCluster: HostError {
+        HostError("\(path) holds no cluster: there is no cluster.json")
     }
 
     package var layoutFile: StateFile<ClusterLayout> {
@@ -35,14 +33,14 @@ package struct DataDirectory: Codable, Sendable, Hashable {
         }
     }
 
-    package func layout(in file: StateFile<ClusterLayout>) throws(CommandError) -> ClusterLayout {
+    package func layout(in file: StateFile<ClusterLayout>) throws(HostError) -> ClusterLayout {
         guard let layout = try file.get() else { throw noCluster }
         return layout
     }
 
-    package func readLayout() throws(CommandError) -> ClusterLayout { try layout(in: layoutFile) }
+    package func readLayout() throws(HostError) -> ClusterLayout { try layout(in: layoutFile) }
 
-    package func write(_ layout: ClusterLayout) throws(CommandError) {
+    package func write(_ layout: ClusterLayout) throws(HostError) {
         try Files.save(layoutPath, layout.json.bytes() + [0x0a], mode: 0o600)
     }
 
@@ -50,7 +48,7 @@ package struct DataDirectory: Codable, Sendable, Hashable {
     @discardableResult
     package func updateLayout(
         _ change: (inout ClusterLayout) -> Void
-    ) throws(CommandError) -> ClusterLayout {
+    ) throws(HostError) -> ClusterLayout {
         let old: ClusterLayout = try readLayout()
         var new: ClusterLayout = old
         change(&new)
@@ -59,8 +57,8 @@ package struct DataDirectory: Codable, Sendable, Hashable {
     }
 
     /// Lays out a new cluster of this shape in an empty directory. It never replaces a layout.
-    package func layOutNew(_ shape: ClusterShape) throws(CommandError) -> ClusterLayout {
-        guard !hasLayout else { throw CommandError("\(layoutPath) exists already") }
+    package func layOutNew(_ shape: ClusterShape) throws(HostError) -> ClusterLayout {
+        guard !hasLayout else { throw HostError("\(layoutPath) exists already") }
         try Files.ensureDirectory(path, mode: 0o700)
         try requireNoStrayData()
         var random = SystemRandomNumberGenerator()
@@ -70,31 +68,31 @@ package struct DataDirectory: Codable, Sendable, Hashable {
     }
 
     /// Throws if a directory without a layout holds the data of some store.
-    package func requireNoStrayData() throws(CommandError) {
+    package func requireNoStrayData() throws(HostError) {
         if let stray = try Files.names(path).first(where: { $0.hasPrefix("replica-") }) {
-            throw CommandError(
+            throw HostError(
                 "\(path) has \(stray) but no cluster.json: not a directory of this cluster",
-                exitCode: FatalExit.foreignDirectory.rawValue)
+                kind: .foreignDirectory)
         }
         guard !Files.exists(path + "/member/snap/db") else {
-            throw CommandError(
+            throw HostError(
                 "\(path) holds etcd's data: serve it with `martlet server` and etcd's flags, or"
-                    + " import a snapshot with `martlet store import`",
-                exitCode: FatalExit.foreignDirectory.rawValue)
+                    + " import a snapshot of it",
+                kind: .foreignDirectory)
         }
     }
 
     /// Where the state lies does not change by a flag that is forgotten, or given too many.
     package func check(
         _ external: ExternalStore?, against asked: ExternalStore?
-    ) throws(CommandError) {
+    ) throws(HostError) {
         if let external, asked == nil {
-            throw CommandError(
+            throw HostError(
                 "\(path) holds a cluster with its state in the etcd at \(external.text):"
                     + " start it with --store-endpoints")
         }
         if external == nil, asked != nil {
-            throw CommandError(
+            throw HostError(
                 "\(path) holds a cluster with replicas of its own: --store-endpoints needs"
                     + " another --data-dir")
         }

@@ -59,44 +59,44 @@ package struct ExternalStore: Codable, Sendable, Hashable {
             endpoints: "--endpoints", authority: "--cacert", pair: "--cert and --key")
     }
 
-    package func addresses() throws(CommandError) -> [GRPCChannel.Endpoint] {
+    package func addresses() throws(HostError) -> [GRPCChannel.Endpoint] {
         try endpoints.map(Self.address)
     }
 
     /// A channel to all endpoints, which the caller closes.
     ///
     /// - Parameter owner: replaces the certificate of these settings.
-    package func channel(as owner: TLSClientOptions? = nil) throws(CommandError) -> GRPCChannel {
+    package func channel(as owner: TLSClientOptions? = nil) throws(HostError) -> GRPCChannel {
         let options: TLSClientOptions? = if let owner { owner } else { try tls() }
         return GRPCChannel(
             endpoints: try addresses(), tls: options, group: MultiThreadedEventLoopGroup.singleton)
     }
 
     /// Nil for plaintext. The files are looked at here, where their names are known.
-    package func tls(_ flags: Flags = Flags()) throws(CommandError) -> TLSClientOptions? {
+    package func tls(_ flags: Flags = Flags()) throws(HostError) -> TLSClientOptions? {
         let secure = endpoints.filter { $0.hasPrefix("https://") }
         guard !secure.isEmpty else { return nil }
         guard secure.count == endpoints.count else {
-            throw CommandError("\(flags.endpoints): some are https and others are not")
+            throw HostError("\(flags.endpoints): some are https and others are not")
         }
         guard let authorityPath else {
-            throw CommandError("\(flags.authority) is needed for https endpoints")
+            throw HostError("\(flags.authority) is needed for https endpoints")
         }
         var options = TLSClientOptions(authorityPEM: try CertificateFiles.authority(authorityPath))
         options.trustsPartialChains = true
         if certificatePath == nil, keyPath == nil { return options }
         guard let certificatePath, let keyPath else {
-            throw CommandError("\(flags.pair) are given both or not at all")
+            throw HostError("\(flags.pair) are given both or not at all")
         }
         let certificate = try CertificateFiles.shown(certificate: certificatePath, key: keyPath)
         if let reason = CertificatePair.invalidity(certificate.pair.chainPEM, at: .now()) {
-            throw CommandError("\(certificatePath) \(reason)")
+            throw HostError("\(certificatePath) \(reason)")
         }
         options.certificate = certificate
         return options
     }
 
-    private static func address(_ url: String) throws(CommandError) -> GRPCChannel.Endpoint {
+    private static func address(_ url: String) throws(HostError) -> GRPCChannel.Endpoint {
         if url.hasPrefix("unix://") {
             return GRPCChannel.Endpoint(unixPath: String(url.dropFirst("unix://".count)))
         }
@@ -108,7 +108,7 @@ package struct ExternalStore: Codable, Sendable, Hashable {
         guard let colon = rest.lastIndex(of: ":"),
             let port = Int(rest[rest.index(after: colon)...]),
             (1...65_535).contains(port), colon > rest.startIndex
-        else { throw CommandError("bad endpoint \(url): it is [http[s]://]HOST:PORT") }
+        else { throw HostError("bad endpoint \(url): it is [http[s]://]HOST:PORT") }
         return GRPCChannel.Endpoint(host: String(rest[..<colon]), port: port)
     }
 }

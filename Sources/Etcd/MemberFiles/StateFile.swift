@@ -8,7 +8,7 @@ package enum StateFile<Value> {
     /// Nothing has that name.
     case absent
     /// Something has, or may have, but it cannot be used. The error names the file and the cause.
-    case unreadable(CommandError)
+    case unreadable(HostError)
     case present(Value)
 
     /// Reads the file and parses it. It never waits for a pipe or a device.
@@ -24,9 +24,8 @@ package enum StateFile<Value> {
             return
         }
         do { self = .present(try parse(bytes)) } catch {
-            let cause = CommandError(wrapping: error)
-            let place: String = cause.message.hasPrefix(path) ? "" : path + ": "
-            self = .unreadable(CommandError(place + cause.message, exitCode: cause.exitCode))
+            let cause = HostError(wrapping: error)
+            self = .unreadable(cause.message.hasPrefix(path) ? cause : cause.prefixed(path))
         }
     }
 
@@ -41,7 +40,7 @@ package enum StateFile<Value> {
     }
 
     /// Nil if the file is absent. Throws if it is unreadable.
-    package func get() throws(CommandError) -> Value? {
+    package func get() throws(HostError) -> Value? {
         switch self {
         case .absent: return nil
         case .unreadable(let error): throw error
@@ -52,32 +51,32 @@ package enum StateFile<Value> {
     /// The same answer. If the file is unreadable, the error ends with what to do about that.
     package func advising(_ remedy: String) -> StateFile {
         guard case .unreadable(let error) = self else { return self }
-        return .unreadable(CommandError("\(error.message); \(remedy)", exitCode: error.exitCode))
+        return .unreadable(HostError("\(error.message); \(remedy)", kind: error.kind))
     }
 
-    private static func contents(of path: String) throws(CommandError) -> Bytes {
+    private static func contents(of path: String) throws(HostError) -> Bytes {
         var status = stat()
         guard unsafe stat(path, &status) == 0 else {
             let code: Int32 = errno
             guard code == ENOENT else { throw Files.failure("cannot read", path, code: code) }
-            throw CommandError("cannot read \(path): a symbolic link leads nowhere")
+            throw HostError("cannot read \(path): a symbolic link leads nowhere")
         }
         guard status.st_mode & S_IFMT == S_IFREG else {
-            throw CommandError("cannot read \(path): not a regular file")
+            throw HostError("cannot read \(path): not a regular file")
         }
         return try Files.load(path)
     }
 
     package static func json(_ bytes: Bytes, formatMax: Int64) throws -> JSON {
-        guard !bytes.isEmpty else { throw CommandError("the file is empty") }
+        guard !bytes.isEmpty else { throw HostError("the file is empty") }
         let json = try JSON.parse(bytes)
         guard let format = json["format"]?.intValue, format > 0 else {
-            throw CommandError("bad format")
+            throw HostError("bad format")
         }
         guard format <= formatMax else {
-            throw CommandError(
+            throw HostError(
                 "format \(format) is newer than this martlet understands (\(formatMax))",
-                exitCode: FatalExit.foreignDirectory.rawValue)
+                kind: .foreignDirectory)
         }
         return json
     }
@@ -110,10 +109,10 @@ extension Files {
 extension JSON {
     /// A field of a state file, or nil if it is missing or null. Throws if `read` refuses it.
     package func optionalField<Value>(_ key: String, _ read: (JSON) -> Value?)
-        throws(CommandError) -> Value?
+        throws(HostError) -> Value?
     {
         guard let found = self[key], !found.isNull else { return nil }
-        guard let value = read(found) else { throw CommandError("bad \(key)") }
+        guard let value = read(found) else { throw HostError("bad \(key)") }
         return value
     }
 

@@ -1,6 +1,7 @@
 package import Basics
 import Host
 package import HostFiles
+import Supervisor
 
 /// The ways from the host into an isolated cluster.
 package struct ClusterEntrances {
@@ -46,9 +47,7 @@ package struct ClusterEntrances {
     /// Opens the ports, and returns lines for the user. Call it inside the namespaces. Blocking.
     package func open() throws -> [String] {
         do { try openOwn(required) } catch {
-            throw HostError(
-                "\(error); choose other ports with flags such as --api-port and --store-port, or"
-                    + " let `martlet start --name` choose")
+            throw HostError("\(error)", remedy: .chooseOtherPorts)
         }
         var lines: [String] = []
         if !published.isEmpty {

@@ -9,7 +9,7 @@ extension ClusterHealth {
     static func settings(_ hostFiles: StoredHost) async throws -> String {
         let cluster = try SettingsAdministration(hostFiles)
         let stored: StoredSettings = try await cluster.read()
-        if let note = stored.values.sealedNote { throw CommandError(note) }
+        if let note = stored.values.sealedNote { throw HostError(note) }
         let lines: [String] = try await cluster.exceptions(in: stored)
         return lines.isEmpty ? "the same on all servers" : lines.joined(separator: "; ")
     }

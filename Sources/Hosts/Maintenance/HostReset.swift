@@ -16,7 +16,7 @@ package struct HostReset {
     private let network: NetworkSettings
 
     /// Throws for a directory without a cluster, so a mistyped path deletes nothing.
-    package init(_ hostFiles: StoredHost) throws(CommandError) {
+    package init(_ hostFiles: StoredHost) throws(HostError) {
         self.hostFiles = hostFiles
         layout = try hostFiles.layout
         network = try hostFiles.network
@@ -35,7 +35,7 @@ package struct HostReset {
         }
         await ServiceRestart(directory).endLeftovers()
         guard try !isRangeServed() || layout.isStoreOnly else {
-            throw CommandError(
+            throw HostError(
                 "a running cluster uses the pod range \(network.clusterRange); stop it first")
         }
         try await confirm()
@@ -65,7 +65,7 @@ package struct HostReset {
         // This does not follow links or descend into mounts.
         Files.removeContents(of: directory.path)
         if let name = try Files.names(directory.path).first {
-            throw CommandError(
+            throw HostError(
                 "cannot delete \(directory.path)/\(name); is something mounted there?")
         }
         Files.remove(directory.path)
@@ -79,7 +79,7 @@ package struct HostReset {
     package static func requireNoMounts(below directory: DataDirectory) throws {
         let folder = Files.resolved(directory.path) ?? directory.path
         if let path = try MountTable().first(below: folder)?.point {
-            throw CommandError(
+            throw HostError(
                 "the store, keys and volumes are kept, because something is mounted at \(path);"
                     + " unmount it, which keeps its files, and run this again")
         }

@@ -27,15 +27,15 @@ package enum PodNetworkSwitch {
     /// Throws unless every host can follow.
     static func check(
         _ value: String, on host: HostSettings?, nodes: [CoreV1.Node]
-    ) throws(CommandError) {
+    ) throws(HostError) {
         guard let host else {
-            throw CommandError("pod-network is for a cluster made with --cluster-init")
+            throw HostError("pod-network is for a cluster made with --cluster-init")
         }
         guard let mode = PodNetworkMode(rawValue: value) else {
-            throw CommandError("pod-network cannot be unset; set it to vxlan, direct or wireguard")
+            throw HostError("pod-network cannot be unset; set it to vxlan, direct or wireguard")
         }
-        func refusal(_ reason: String) -> CommandError {
-            CommandError("pod-network \(mode): \(reason)")
+        func refusal(_ reason: String) -> HostError {
+            HostError("pod-network \(mode): \(reason)")
         }
         if let obstacle = host.obstacle(to: mode, isDualStack: false) { throw refusal(obstacle) }
         let unable: [String] = nodes.filter { node in

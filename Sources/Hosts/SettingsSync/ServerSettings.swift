@@ -114,7 +114,7 @@ package final class ServerSettings: Sendable {
             try await onThread { try self.saveCopy() }
             return nil
         } catch {
-            return CommandError(wrapping: error).message
+            return HostError(wrapping: error).message
         }
     }
 

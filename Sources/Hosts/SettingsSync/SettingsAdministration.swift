@@ -28,11 +28,11 @@ package final class SettingsAdministration: Sendable {
         let directory: DataDirectory = hostFiles.directory
         let (layout, host) = (try hostFiles.layout, try hostFiles.joined)
         guard host == nil || host?.ownServer != nil else {
-            throw CommandError(
+            throw HostError(
                 "\(directory.path) belongs to an agent or a witness; run this on a server")
         }
         guard !layout.isStoreOnly else {
-            throw CommandError(
+            throw HostError(
                 "\(directory.path) holds a store without Kubernetes, whose settings are its flags")
         }
         (self.hostFiles, self.layout, self.host) = (hostFiles, layout, host)
@@ -96,8 +96,8 @@ package final class SettingsAdministration: Sendable {
                         try BackupSettings.checkRepository(values, in: hostFiles)
                     }
                 }
-            } catch let error as CommandError {
-                throw CommandError(String(error.message.trimmingPrefix("--")))
+            } catch let error as HostError {
+                throw HostError(String(error.message.trimmingPrefix("--")))
             }
         }
     }
@@ -106,10 +106,10 @@ package final class SettingsAdministration: Sendable {
         for setting in new.settings {
             _ = try setting.normalized(new.text(setting))
             if setting.isAddress, host == nil {
-                throw CommandError("\(setting.rawValue) is for a cluster made with --cluster-init")
+                throw HostError("\(setting.rawValue) is for a cluster made with --cluster-init")
             }
             if setting.isForBackups || setting == .historyRetention, layout.externalStore != nil {
-                throw CommandError("\(setting.rawValue) does not apply to an external etcd")
+                throw HostError("\(setting.rawValue) does not apply to an external etcd")
             }
         }
         try await onThread { try BackupSettings.checkRemote(new) }
@@ -118,7 +118,7 @@ package final class SettingsAdministration: Sendable {
         options.addressPool = try new[.addressPool].map { try AddressPool(parsing: $0) }
         if let address = IPAddress(new.text(.apiAddress)) {
             guard try await settings.store.record(AddressLease.Scope.pool.key(of: address)) == nil
-            else { throw CommandError("api-address \(address) is in use: a Service has it") }
+            else { throw HostError("api-address \(address) is in use: a Service has it") }
             options.apiAddress = address
         }
         let nodes = try await nodesByAddress()

@@ -66,7 +66,7 @@ struct SettingsStore: Sendable {
                     + [.put(key: StoredSettings.key, value: value, lease: 0)])
             if case .committed = try await store.commit(request) { return (old, new) }
         }
-        throw CommandError("others keep changing the settings; try again")
+        throw HostError("others keep changing the settings; try again")
     }
 
     private func seal() async throws -> SettingsSeal {

@@ -15,6 +15,9 @@ package enum Remedy: Sendable, Equatable, Codable {
     case askStore
     case finishRotation
     case deleteData
+    case chooseOtherPorts
+    /// Run a replica that was added to a local cluster.
+    case runReplica(Int, in: String)
     case listNodes
     case removeLostNode(String)
     /// Find out whether a commit was stored, whose answer was lost.

@@ -13,7 +13,7 @@ func reportingErrors(
     do {
         try await body()
     } catch let error where !(error is ExitCode) {
-        let error = CommandError(wrapping: error)
+        let error = HostError(wrapping: error)
         reportError(error)
         link?.send(.failed(advised(error.message, error.remedy)))
         throw ExitCode(error.exitCode)
@@ -33,12 +33,12 @@ func hinted(_ message: String) -> String {
 }
 
 /// Writes `error: …` to standard error.
-func reportError(_ error: CommandError) {
+func reportError(_ error: HostError) {
     say("error: \(advised(InputPath.named(in: error.message), error.remedy))", to: 2)
 }
 
 /// Writes the error, and returns the exit code to throw in its place.
-func reported(_ error: CommandError) -> ExitCode {
+func reported(_ error: HostError) -> ExitCode {
     reportError(error)
     return ExitCode(error.exitCode)
 }

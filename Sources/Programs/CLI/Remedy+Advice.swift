@@ -12,6 +12,11 @@ extension Remedy {
         case .askStore: "ask `martlet store status`"
         case .finishRotation: "`martlet certificate rotate-ca` finishes it"
         case .deleteData: "--delete-data deletes it"
+        case .chooseOtherPorts:
+            "choose other ports with flags such as --api-port and --store-port, or"
+                + " let `martlet start --name` choose"
+        case .runReplica(let number, let directory):
+            "run it: \(CommandWriter.current.martlet("server", in: directory)) --replica \(number)"
         case .listNodes: "see `kubectl get nodes`"
         case .removeLostNode(let node):
             "if that host is lost for good, run `martlet node remove \(node)`"

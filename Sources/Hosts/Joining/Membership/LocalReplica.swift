@@ -2,7 +2,7 @@ import Basics
 import Credentials
 package import HostFiles
 package import ReplicaCore
-import Supervisor
+package import Supervisor
 
 /// Keeps a data directory of `martlet up` in step with changes of the members.
 package struct LocalReplica {
@@ -23,7 +23,7 @@ package struct LocalReplica {
 
     /// Lays out the next replica: its ports and certificates. Answers false where it is none of
     /// this folder.
-    package func layOut(_ member: ReplicaMember, id: String) throws -> Bool {
+    package func layOut(_ member: ReplicaMember, id: String, notify: Notify) throws -> Bool {
         var layout = try hostFiles.layout
         guard layout.holdsAllReplicas, !directory.isJoinedHost else { return false }
         if let known = layout.replicas.firstIndex(where: { $0.name == member.name }) {
@@ -33,7 +33,9 @@ package struct LocalReplica {
         }
         let number = layout.replicas.count + 1
         guard member.name == "replica-\(number)", let id = UInt64(id, radix: 16) else {
-            print("\(directory.path) is left as it is: its next replica is replica-\(number)")
+            notify(
+                .progress(
+                    "\(directory.path) is left as it is: its next replica is replica-\(number)"))
             return false
         }
         let apiPort = (layout.replicas.map(\.apiPort).max() ?? 0) + 1
@@ -45,8 +47,9 @@ package struct LocalReplica {
         grown.layoutFile = .present(layout)
         try ClusterPKI(directory, now: .now()).issueAll(for: grown, now: .now())
         try directory.write(layout)
-        let command = Hints.current.martlet("server", in: directory.path)
-        print("run it: \(command) --replica \(number)")
+        notify(
+            .progress(
+                "replica-\(number) is laid out", remedy: .runReplica(number, in: directory.path)))
         return true
     }
 

@@ -33,7 +33,7 @@ extension BackupCommand {
             if let repository {
                 let request = password.request(for: repository, identity: nil, in: place.directory)
                 guard let source = try RepositorySource(request) else {
-                    throw CommandError("there is no repository at \(request.shownSource)")
+                    throw HostError("there is no repository at \(request.shownSource)")
                 }
                 return Set(try await onThread { try source.entries() })
             }

@@ -34,7 +34,7 @@ struct PartSourceFlags: ParsableArguments {
     func request(on server: DataDirectory?) throws -> RestoreRequest {
         guard let source = try source ?? server.map({ try BackupListing.usualSource($0.load()) })
         else {
-            throw CommandError("name the backup, or a folder or remote that holds some")
+            throw HostError("name the backup, or a folder or remote that holds some")
         }
         var request = password.request(
             for: try InputPath.readable(source), identity: backupIdentity)
@@ -135,8 +135,8 @@ extension BackupCommand {
             case .nothingToRestore: say("nothing to restore")
             case .previewed, .restored: break
             case .partial(let problems):
-                throw CommandError(
-                    ChangeText.printable(problems.joined(separator: "; ")), exitCode: 3)
+                throw HostError(
+                    ChangeText.printable(problems.joined(separator: "; ")), kind: .incomplete)
             }
         }
 
@@ -235,8 +235,8 @@ extension BackupCommand {
                 $0
             }
             guard problems.isEmpty else {
-                throw CommandError(
-                    ChangeText.printable(problems.joined(separator: "; ")), exitCode: 3)
+                throw HostError(
+                    ChangeText.printable(problems.joined(separator: "; ")), kind: .incomplete)
             }
         }
     }

@@ -47,9 +47,9 @@ struct BackupCommand: ParsableCommand {
             for location in written { say("wrote \(ChangeText.printable(location))") }
             for note in notes { say("note: \(note)", to: 2) }
             guard !failures.isEmpty || !problems.isEmpty else { return }
-            throw CommandError(
+            throw HostError(
                 ChangeText.printable((failures + problems).joined(separator: "; ")),
-                exitCode: failures.isEmpty ? 3 : 1)
+                kind: failures.isEmpty ? .incomplete : .failed)
         }
     }
 
@@ -112,12 +112,12 @@ struct BackupCommand: ParsableCommand {
                 print("copied to \(sent)")
             }
             let saved: String = output.isStream ? "the backup" : file
-            if let copySource { throw CommandError.possiblyBehind(saved, from: copySource) }
+            if let copySource { throw HostError.possiblyBehind(saved, from: copySource) }
             guard !report.isComplete else { return }
             let examples: [String] = report.contents?.summary.examples ?? []
-            throw CommandError(
+            throw HostError(
                 "\(saved) is saved but incomplete: \(examples.joined(separator: "; "))",
-                exitCode: 3)
+                kind: .incomplete)
         }
 
         /// Also returns the new name of the earlier file, if that is kept, and the replica whose
@@ -172,7 +172,7 @@ struct BackupCommand: ParsableCommand {
             var download = SnapshotDownload(connection, into: part)
             if let current = await currentReplica(connection) { download.endpoints = [current] }
             do { try await download.run() } catch let error as SnapshotDownload.Interrupted {
-                throw CommandError(
+                throw HostError(
                     "the connection to the store broke; nothing was saved: \(error.reasons)")
             }
             let report: BackupReport = try await onThread { [mode] in
@@ -231,7 +231,7 @@ struct BackupCommand: ParsableCommand {
             if backupIdentity != nil,
                 !BackupEncryption.isEncrypted(beginning: try Files.read(file, bytesMax: 64))
             {
-                throw CommandError("--backup-identity: \(file) is not encrypted")
+                throw HostError("--backup-identity: \(file) is not encrypted")
             }
             func note(_ failure: String?) {
                 guard let host, unsafe access(host, W_OK) == 0, unsafe access(file, R_OK) == 0

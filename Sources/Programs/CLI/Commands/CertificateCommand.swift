@@ -75,8 +75,8 @@ struct CertificateCommand: ParsableCommand {
                     .wait(.seconds(min(timeoutSeconds, 86_400) + 30), notify: printNotice)
                 say(path.map { "backed up with the new CAs to \($0)" } ?? hinted(advice))
             } catch {
-                throw CommandError(
-                    "the rotation is done, but not its backup: \(CommandError(wrapping: error));"
+                throw HostError(
+                    "the rotation is done, but not its backup: \(HostError(wrapping: error));"
                         + " \(advice)")
             }
         }

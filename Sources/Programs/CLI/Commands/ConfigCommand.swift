@@ -69,7 +69,7 @@ struct ConfigCommand: ParsableCommand {
             try await place.change { stored, author in
                 let setting = try Setting(key: key)
                 guard value.count == 1 || setting.definition.syntax == .list else {
-                    throw CommandError("\(key) takes one value, not \(value.count)")
+                    throw HostError("\(key) takes one value, not \(value.count)")
                 }
                 let given = value.joined(separator: "\n")
                 let text = try setting.normalized(

@@ -32,10 +32,10 @@ struct ResetCommand: ReportingCommand {
     }
 
     /// Nothing proves that such a folder was a cluster's, so the user has to decide.
-    private static func refuseRemains(in directory: DataDirectory) throws(CommandError) {
+    private static func refuseRemains(in directory: DataDirectory) throws(HostError) {
         let remains = SubordinateFiles.remains(in: directory).map(shellQuoted)
         guard !remains.isEmpty else { return }
-        throw CommandError(
+        throw HostError(
             "\(directory.path) holds no cluster; to delete the files and volumes that its pods"
                 + " have left, run `rootlesskit rm -rf \(remains.joined(separator: " "))`")
     }

@@ -36,9 +36,9 @@ struct StatusCommand: ReportingCommand, ChoosesCluster {
 
     func perform() async throws {
         let health = try ClusterHealth(place.directory.load())
-        async let counting: Result<Int, CommandError>? = health.findingCount()
+        async let counting: Result<Int, HostError>? = health.findingCount()
         let checks: [ClusterHealth.Check] = await health.checks()
-        let findings: Result<Int, CommandError>? = await counting
+        let findings: Result<Int, HostError>? = await counting
         let isHealthy: Bool = checks.allSatisfy(\.isHealthy)
         if output == "json" {
             let items: [JSON] = checks.map {

@@ -45,7 +45,7 @@ struct StopCommand: ReportingCommand, ChoosesCluster {
         async throws
     {
         if let unit = running.unit {
-            throw CommandError("systemd would start it again; run `systemctl stop \(unit)`")
+            throw HostError("systemd would start it again; run `systemctl stop \(unit)`")
         }
         // Without its folder, a node waits in vain for its pods to end.
         let drains = !hurries && running.drainsPods && directory.hasLayout
@@ -58,7 +58,7 @@ struct StopCommand: ReportingCommand, ChoosesCluster {
         while RunningSupervisor(lockPath: directory.lockPath)?.pid == running.pid {
             let waited = MonotonicTime.now().milliseconds(since: began)
             guard waited < patience else {
-                throw CommandError(
+                throw HostError(
                     "process \(running.pid) has not ended after \(patience / 60_000) minutes")
             }
             if waited > 3_000, exchange(&explainsWait, with: false) {

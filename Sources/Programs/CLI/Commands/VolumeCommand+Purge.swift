@@ -53,7 +53,7 @@ extension VolumeCommand {
                 let failures: [String] =
                     Self.purge(chosen, through: directory) + (volumes.isEmpty ? unasked : [])
                 guard failures.isEmpty else {
-                    throw CommandError(ChangeText.printable(failures.joined(separator: "; ")))
+                    throw HostError(ChangeText.printable(failures.joined(separator: "; ")))
                 }
             }
         }
@@ -67,7 +67,7 @@ extension VolumeCommand {
             }
             if !all.isEmpty { say(table(Self.rows(all)), to: 2) }
             let cause: String = "\(unknown) is not among the deleted volumes, so nothing was purged"
-            throw CommandError(ChangeText.printable(([cause] + unasked).joined(separator: "; ")))
+            throw HostError(ChangeText.printable(([cause] + unasked).joined(separator: "; ")))
         }
 
         /// Goes on after a failure, and returns all of them.

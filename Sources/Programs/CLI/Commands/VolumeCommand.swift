@@ -35,7 +35,7 @@ struct VolumeCommand: ParsableCommand {
             }
             try await reportingErrors {
                 guard try place.directory.load().layout.externalStore == nil else {
-                    throw CommandError("a cluster on an external etcd cannot move volumes")
+                    throw HostError("a cluster on an external etcd cannot move volumes")
                 }
                 _ = try BackupMaker(place.directory.load())
                 let store = try await place.impatientStore()

@@ -30,7 +30,7 @@ struct ClusterFlags: ParsableArguments, ChoosesCluster {
     }
 
     /// Throws for a name that no cluster has.
-    func find() throws(CommandError) -> FoundCluster {
+    func find() throws(HostError) -> FoundCluster {
         if let name { _ = try NamedCluster(existing: name) }
         return found
     }
@@ -52,7 +52,7 @@ struct ClusterFlags: ParsableArguments, ChoosesCluster {
 
     /// The text of an error, with the members' own reasons if they refused the call.
     func reason(for error: any Error) async -> String {
-        ((try? await connect().explained(error)) ?? CommandError(wrapping: error)).message
+        ((try? await connect().explained(error)) ?? HostError(wrapping: error)).message
     }
 
     /// For reports, which must not wait long for a store that is down.

@@ -32,11 +32,11 @@ package struct FoundCluster: Equatable, Sendable {
 
     /// The cluster that `start` or `up` runs, which need not exist yet. These commands make a
     /// cluster, so they never follow the context: without flags they mean the one named `default`.
-    static func toStart(name: String?, dataDir: String?) throws(CommandError)
+    static func toStart(name: String?, dataDir: String?) throws(HostError)
         -> (directory: DataDirectory, named: NamedCluster?)
     {
         guard name == nil || dataDir == nil else {
-            throw CommandError("--name does not go with --data-dir")
+            throw HostError("--name does not go with --data-dir")
         }
         if let dataDir {
             CommandWriter.point(at: DataDirectory(dataDir))
@@ -53,12 +53,12 @@ package struct FoundCluster: Equatable, Sendable {
     }
 
     /// Throws if nothing has led to a cluster, or if only the context has and data is at stake.
-    func check(deletesData: Bool) throws(CommandError) {
+    func check(deletesData: Bool) throws(HostError) {
         if source == .context, deletesData {
             let flag: String =
                 NamedCluster(at: directory).map { "--name " + $0.name }
                 ?? "--data-dir " + shellQuoted(directory.path)
-            throw CommandError(
+            throw HostError(
                 "a command that deletes data does not take the cluster of the current context;"
                     + " add \(flag) if you mean it")
         }
@@ -67,7 +67,7 @@ package struct FoundCluster: Equatable, Sendable {
             $0.dataDirectory == nil ? .foreign($0.contextName) : .ofUser($0.contextName)
         }
         let names: [String] = ((try? NamedCluster.all()) ?? []).map(\.name)
-        throw CommandError(
+        throw HostError(
             ChangeText.printable(Self.whyMissing(context: context ?? .absent, names: names)))
     }
 

@@ -47,12 +47,12 @@ extension Kubeconfig {
 
 extension DataDirectory {
     /// The path of the administrator's kubeconfig. Throws if the cluster has none.
-    func existingKubeconfig() throws(CommandError) -> String {
+    func existingKubeconfig() throws(HostError) -> String {
         let isPresent: Bool = Files.exists(kubeconfigPath) || Files.isHidden(kubeconfigPath)
         // A damaged layout must not keep the user from a cluster that runs.
         if isPresent, (try? load().layout)?.isStoreOnly != true { return kubeconfigPath }
         _ = try load().layout
-        throw CommandError("\(path) has no kubeconfig: it runs no API server")
+        throw HostError("\(path) has no kubeconfig: it runs no API server")
     }
 
     /// Nil unless the file is the one that a cluster writes at every start.

@@ -148,18 +148,18 @@ struct APIConnection: Sendable {
             if refusal.status == 404, refusal.body.path("details", "name") == nil {
                 message = "\(server) does not serve \(path): it is disabled, or this is not Martlet"
             }
-            if refusal.status >= 500 { throw CommandError(ChangeText.printable(message)) }
+            if refusal.status >= 500 { throw HostError(ChangeText.printable(message)) }
             throw Refusal(description: ChangeText.printable(message))
         } catch {
             if !hasProxy, (error as? HTTPError)?.isConnectionRefused == true {
                 // Without its directory, `start` would make another cluster.
                 guard CommandWriter.current.directory?.isJoinedHost == false else {
-                    throw CommandError("no cluster is running at \(server)")
+                    throw HostError("no cluster is running at \(server)")
                 }
-                throw CommandError(
+                throw HostError(
                     "no cluster is running at \(server); start it with `martlet start`")
             }
-            throw CommandError("no response from \(server): \(error)")
+            throw HostError("no response from \(server): \(error)")
         }
     }
 }

@@ -83,7 +83,7 @@ struct AccessCommand: ParsableCommand {
             let result: JSON = try await api.call(
                 "POST", AccessGrant.path, body: request.bytes())
             guard let token: String = result["token"]?.stringValue else {
-                throw CommandError("\(api.server) has sent no token")
+                throw HostError("\(api.server) has sent no token")
             }
             try write(config.document(user: user, token: token, namespace: namespace.first))
             let place: String =
@@ -97,7 +97,7 @@ struct AccessCommand: ParsableCommand {
         private func write(_ kubeconfig: JSON) throws {
             let bytes: Bytes = YAML.bytes(kubeconfig)
             guard unsafe Glibc.write(STDOUT_FILENO, bytes, bytes.count) == bytes.count else {
-                throw CommandError("the grant was made, but its kubeconfig could not be written")
+                throw HostError("the grant was made, but its kubeconfig could not be written")
             }
         }
     }

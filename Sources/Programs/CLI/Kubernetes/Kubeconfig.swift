@@ -40,10 +40,10 @@ struct Kubeconfig {
             }
         }
         guard let name: String = current else {
-            throw CommandError("the kubeconfig has no current context; use --context")
+            throw HostError("the kubeconfig has no current context; use --context")
         }
         guard let context: Entry = entries["context " + name] else {
-            throw CommandError("context \"\(name)\" does not exist in the kubeconfig")
+            throw HostError("context \"\(name)\" does not exist in the kubeconfig")
         }
         cluster = entries["cluster " + (context.text("cluster") ?? "")] ?? Entry()
         user = entries["user " + (context.text("user") ?? "")] ?? Entry()
@@ -56,7 +56,7 @@ struct Kubeconfig {
         let needsName: Bool = path == nil || requested != nil
         flags = (isUsual ? [] : ["--kubeconfig", file]) + (needsName ? ["--context", name] : [])
         guard let url: String = cluster.text("server") else {
-            throw CommandError("context \"\(name)\" names no cluster with a server")
+            throw HostError("context \"\(name)\" names no cluster with a server")
         }
         let usesTLS: Bool = [
             cluster.has("certificate-authority"), cluster.skipsVerification,
@@ -64,19 +64,19 @@ struct Kubeconfig {
         ].contains(true)
         guard let parsed = ServerURL(url, defaultScheme: usesTLS ? "https" : "http"),
             ["http", "https"].contains(parsed.scheme)
-        else { throw CommandError("kubeconfig: the server \(url) is not an http or https URL") }
+        else { throw HostError("kubeconfig: the server \(url) is not an http or https URL") }
         server = parsed
     }
 
     /// A file as kubectl reads it.
-    static func document(in file: String, warns: Bool = false) throws(CommandError) -> JSON {
+    static func document(in file: String, warns: Bool = false) throws(HostError) -> JSON {
         let bytes = try Files.load(file)
         do {
             let (json, dropped) = try ConfigDocument.parseLeniently(bytes)
             if warns, let dropped { say("warning: \(file): \(dropped)", to: STDERR_FILENO) }
             return json
         } catch {
-            throw CommandError("\(file): \(error)")
+            throw HostError("\(file): \(error)")
         }
     }
 
@@ -99,11 +99,11 @@ struct Kubeconfig {
         func mayExist(_ path: String) -> Bool { Files.exists(path) || Files.isHidden(path) }
         if let list: String = variable("KUBECONFIG") {
             let paths: [String] = list.split(separator: ":").map(String.init).filter(mayExist)
-            guard !paths.isEmpty else { throw CommandError("KUBECONFIG: there is no file \(list)") }
+            guard !paths.isEmpty else { throw HostError("KUBECONFIG: there is no file \(list)") }
             return paths
         }
         guard mayExist(homePath) else {
-            throw CommandError(
+            throw HostError(
                 "no kubeconfig found; run `martlet start NAME`, or set KUBECONFIG to a cluster's")
         }
         return [homePath]
@@ -121,7 +121,7 @@ struct Kubeconfig {
         guard let proxy = ServerURL(text, defaultScheme: "http").flatMap({ ForwardProxy($0) })
         else {
             let source: String = own == nil ? name.uppercased() : "kubeconfig: proxy-url"
-            throw CommandError("\(source) is not an http or socks5 URL")
+            throw HostError("\(source) is not an http or socks5 URL")
         }
         return proxy
     }
@@ -176,7 +176,7 @@ struct Kubeconfig {
         }
         guard let provider: JSON = user.json["auth-provider"], !provider.isNull else { return nil }
         guard let token: String = provider.path("config", "id-token")?.stringValue else {
-            throw CommandError("kubeconfig: the auth-provider has no id-token; run kubectl first")
+            throw HostError("kubeconfig: the auth-provider has no id-token; run kubectl first")
         }
         return "Bearer " + token
     }

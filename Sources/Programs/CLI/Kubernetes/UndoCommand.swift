@@ -126,7 +126,7 @@ struct UndoCommand: ReportingCommand {
         guard let other: String = homes.first(where: { !$0.isEmpty && $0 != namespace }) else {
             return
         }
-        throw CommandError(
+        throw HostError(
             "nothing was undone: the action also changed the namespace"
                 + " \(ChangeText.printable(other)); leave out -n to take back all of it")
     }
@@ -180,7 +180,7 @@ struct UndoCommand: ReportingCommand {
             }
         }
         guard !failures.isEmpty else { return }
-        throw CommandError(
+        throw HostError(
             "the undo is done, but these were not restarted: " + failures.joined(separator: "; "))
     }
 
@@ -197,7 +197,7 @@ struct UndoCommand: ReportingCommand {
         query["namespace"] = allNamespaces ? nil : api.namespace
         if allNamespaces { query["allNamespaces"] = "true" }
         guard to == nil || allNamespaces || api.namespace != nil else {
-            throw CommandError("say what to rewind: -n NAMESPACE, or -A for the whole cluster")
+            throw HostError("say what to rewind: -n NAMESPACE, or -A for the whole cluster")
         }
         return query
     }

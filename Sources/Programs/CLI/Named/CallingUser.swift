@@ -16,19 +16,19 @@ enum CallingUser {
         return unsafe String(cString: entry.pw_dir)
     }
 
-    static func home() throws(CommandError) -> String {
+    static func home() throws(HostError) -> String {
         if let uid: uid_t = sudoCaller {
             guard let home: String = home(of: uid) else { throw unknown(uid) }
             return home
         }
         guard let home: String = Kubeconfig.variable("HOME") else {
-            throw CommandError("neither KUBECONFIG nor HOME is set")
+            throw HostError("neither KUBECONFIG nor HOME is set")
         }
         return home
     }
 
     /// Gives up what sudo gave, for good, so that files are read and written as the user's own.
-    static func become() throws(CommandError) {
+    static func become() throws(HostError) {
         guard let uid: uid_t = sudoCaller else { return }
         guard let entry = unsafe getpwuid(uid)?.pointee else { throw unknown(uid) }
         guard unsafe initgroups(entry.pw_name, entry.pw_gid) == 0,
@@ -36,7 +36,7 @@ enum CallingUser {
         else { throw Files.failure("cannot become", "user \(uid)") }
     }
 
-    private static func unknown(_ uid: uid_t) -> CommandError {
-        CommandError("SUDO_UID \(uid) is no user of this host")
+    private static func unknown(_ uid: uid_t) -> HostError {
+        HostError("SUDO_UID \(uid) is no user of this host")
     }
 }

@@ -80,7 +80,7 @@ package enum ClusterPorts {
     /// overlap.
     package static func choose(
         given: [String: Int], previous: [String: Int], isFree: (Int) -> Bool
-    ) throws(CommandError) -> [String: Int] {
+    ) throws(HostError) -> [String: Int] {
         var chosen: [String: Int] = [:]
         var taken: Set<Int> = used(by: given)
         for one in series where given[one.flag] == nil {
@@ -91,7 +91,7 @@ package enum ClusterPorts {
                     (1...65_535).contains($0) && !taken.contains($0) && isFree($0)
                 }
             }
-            guard let found else { throw CommandError("found no free port; give --\(one.flag)") }
+            guard let found else { throw HostError("found no free port; give --\(one.flag)") }
             chosen[one.flag] = found
             taken.formUnion(used(by: [one.flag: found]))
         }

@@ -59,16 +59,16 @@ struct DeleteCommand: AsyncParsableCommand, ChoosesCluster {
         guard try directory.hasOnlyFailedToStart || directory.load().layout.holdsAllReplicas,
             !directory.isJoinedHost
         else {
-            throw CommandError(
+            throw HostError(
                 "\(directory.path) is one host of a cluster; see `martlet reset --delete-data`")
         }
         if let target: String = Files.linkTarget(directory.path) {
-            throw CommandError("\(directory.path) is a link to \(target); give that to --data-dir")
+            throw HostError("\(directory.path) is a link to \(target); give that to --data-dir")
         }
         let foreign: [String] = try directory.foreignEntries()
         guard foreign.isEmpty else {
             let names: String = ChangeText.printable(foreign.prefix(10).joined(separator: ", "))
-            throw CommandError(
+            throw HostError(
                 "nothing is deleted, because \(directory.path) also holds what may be yours:"
                     + " \(names); move that away first")
         }
@@ -105,7 +105,7 @@ struct DeleteCommand: AsyncParsableCommand, ChoosesCluster {
             } catch { return "\(error)" }
         }
         guard problems.isEmpty else {
-            throw CommandError(
+            throw HostError(
                 "the cluster is deleted, but its context may remain: "
                     + problems.joined(separator: "; "))
         }
@@ -134,7 +134,7 @@ struct DeleteCommand: AsyncParsableCommand, ChoosesCluster {
         try await onThread { try SubordinateFiles.remove(in: directory) }
         Files.remove(directory.path)
         guard try !Files.isPresent(directory.path) else {
-            throw CommandError("cannot delete \(directory.path); is something mounted there?")
+            throw HostError("cannot delete \(directory.path); is something mounted there?")
         }
         say("deleted \(directory.path)")
     }
@@ -143,8 +143,8 @@ struct DeleteCommand: AsyncParsableCommand, ChoosesCluster {
     /// which links and rules are the cluster's. Throws for the files of a newer release.
     private static func filesForReset(in directory: DataDirectory) async throws -> StoredHost? {
         var hostFiles: StoredHost = directory.load()
-        func warn(_ error: CommandError, _ loss: String) throws {
-            guard error.exitCode != FatalExit.foreignDirectory.rawValue else { throw error }
+        func warn(_ error: HostError, _ loss: String) throws {
+            guard error.kind != .foreignDirectory else { throw error }
             say("warning: \(error.message); \(loss)", to: STDERR_FILENO)
         }
         if case .unreadable(let error) = hostFiles.runtimeFile {

@@ -23,9 +23,9 @@ struct NamedCluster {
     let directory: DataDirectory
 
     /// The cluster need not exist. Throws for a name that is no DNS label.
-    init(_ name: String) throws(CommandError) {
+    init(_ name: String) throws(HostError) {
         guard Self.isValid(name) else {
-            throw CommandError(
+            throw HostError(
                 "\"\(name)\" is no cluster name: use at most 63 of a-z, 0-9 and inner dashes")
         }
         self.name = name
@@ -33,12 +33,12 @@ struct NamedCluster {
     }
 
     /// Throws unless the cluster exists.
-    init(existing name: String) throws(CommandError) {
+    init(existing name: String) throws(HostError) {
         try self.init(name)
         guard Files.isDirectory(directory.path) || directory.holdsCluster else {
             let list = CommandWriter.current.martlet("list")
             let hint: String = geteuid() == 0 ? "" : ", or `sudo \(list)` for root's"
-            throw CommandError("there is no cluster named \(name); see `martlet list`\(hint)")
+            throw HostError("there is no cluster named \(name); see `martlet list`\(hint)")
         }
     }
 
@@ -60,14 +60,14 @@ struct NamedCluster {
     }
 
     /// Holds one data directory for each name.
-    static func folder() throws(CommandError) -> String {
+    static func folder() throws(HostError) -> String {
         // `sudo -E` keeps the caller's variables, and root's folders would make that home unusable.
         let own: String? = CallingUser.isBehindSudo ? CallingUser.home(of: 0) : nil
         let data: String? = own == nil ? Kubeconfig.variable("XDG_DATA_HOME") : nil
         if let data, data.startsAtRoot { return data + "/martlet/clusters" }
         guard let home = own ?? Kubeconfig.variable("HOME") ?? CallingUser.home(of: geteuid())
         else {
-            throw CommandError("named clusters need HOME or XDG_DATA_HOME")
+            throw HostError("named clusters need HOME or XDG_DATA_HOME")
         }
         return home + "/.local/share/martlet/clusters"
     }
@@ -101,7 +101,7 @@ struct NamedCluster {
             var record = Record()
             for member in try json.optionalField("ports", \.objectValue) ?? JSONObject() {
                 guard let port = member.value.intValue.flatMap({ UInt16(exactly: $0) }) else {
-                    throw CommandError("bad ports")
+                    throw HostError("bad ports")
                 }
                 record.ports[member.key] = Int(port)
             }
@@ -111,7 +111,7 @@ struct NamedCluster {
         return try file.advising("delete it").get() ?? Record()
     }
 
-    func write(_ record: Record) throws(CommandError) {
+    func write(_ record: Record) throws(HostError) {
         var ports: JSON = [:]
         for (flag, port) in record.ports.sorted(by: <) { ports[flag] = .integer(Int64(port)) }
         let json: JSON = [

@@ -72,13 +72,13 @@ struct StoreConnection {
 
     /// - Parameter owner: replaces the certificate that the options name.
     init(_ options: StoreConnectionOptions, owner: TLSClientOptions? = nil)
-        async throws(CommandError)
+        async throws(HostError)
     {
         let (external, numbers) = try Self.external(options)
         replicaNumbers = numbers
         directory = options.directory
         endpoints = try external.addresses()
-        guard !endpoints.isEmpty else { throw CommandError("--endpoints is empty") }
+        guard !endpoints.isEmpty else { throw HostError("--endpoints is empty") }
         allEndpoints = endpoints + (try Self.otherServers(options.directory))
         if let owner { tls = owner } else { tls = try external.tls(.client) }
         group = MultiThreadedEventLoopGroup(numberOfThreads: 1)
@@ -95,7 +95,7 @@ struct StoreConnection {
     /// At this host's `--store-port`; one that has another port merely refuses the connection.
     private static func otherServers(
         _ directory: DataDirectory?
-    ) throws(CommandError) -> [GRPCChannel.Endpoint] {
+    ) throws(HostError) -> [GRPCChannel.Endpoint] {
         guard let hostFiles: StoredHost = directory?.load(),
             let own = try hostFiles.joined?.identity,
             try hostFiles.layout.externalStore == nil
@@ -106,7 +106,7 @@ struct StoreConnection {
 
     private static func external(
         _ options: StoreConnectionOptions
-    ) throws(CommandError) -> (store: ExternalStore, replicaNumbers: [Int]) {
+    ) throws(HostError) -> (store: ExternalStore, replicaNumbers: [Int]) {
         if let given = options.endpoints {
             let store = ExternalStore(
                 endpoints: given.split(separator: ",").map(String.init),

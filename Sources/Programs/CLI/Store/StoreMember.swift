@@ -60,7 +60,7 @@ struct StoreMemberAdd: StoreClientCommand {
         let id = try await connection.change(.add(member, staysLearner: learner))
         print("\(name) is member \(id)\(learner ? ", a learner" : "")")
         if let directory = self.connection.directory,
-            try LocalReplica(directory.load()).layOut(member, id: id)
+            try LocalReplica(directory.load()).layOut(member, id: id, notify: printNotice)
         {
             return
         }

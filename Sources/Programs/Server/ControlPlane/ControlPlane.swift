@@ -37,7 +37,7 @@ struct ControlPlane {
     let api: Locked<APIServer?> = Locked(nil)
 
     /// The same, over a store that encrypts Secrets if this cluster does.
-    func withEncryption() async throws(CommandError) -> ControlPlane {
+    func withEncryption() async throws(HostError) -> ControlPlane {
         var plane: ControlPlane = self
         plane.store = try await AccessKeys(directory: directory).objectStore(
             store, kubernetes.access, log)

@@ -142,7 +142,7 @@ package struct ServerProcess {
 
     private func configuration(
         _ group: any EventLoopGroup
-    ) throws(CommandError) -> ReplicaConfiguration {
+    ) throws(HostError) -> ReplicaConfiguration {
         var configuration = ReplicaConfiguration(
             directory: replicaPath, clusterID: layout.clusterID,
             name: replica.name, members: layout.members, tls: try peerTLS(), group: group,
@@ -183,7 +183,7 @@ package struct ServerProcess {
         return configuration
     }
 
-    private func peerTLS() throws(CommandError) -> ReplicaConfiguration.PeerTLS? {
+    private func peerTLS() throws(HostError) -> ReplicaConfiguration.PeerTLS? {
         guard !layout.isPlaintext else { return nil }
         if let told = options.peerTLS { return told }
         let (certificate, authority) = try CertificateFiles.own(
@@ -288,7 +288,7 @@ package struct ServerProcess {
     }
 
     /// From now on an empty directory of this replica has lost data.
-    private func noteBootstrap() throws(CommandError) {
+    private func noteBootstrap() throws(HostError) {
         guard options.notesBootstrap, !layout.isBootstrapped else { return }
         var layout = layout
         layout.isBootstrapped = true

@@ -50,7 +50,7 @@ package struct NetworkProcess: Sendable {
 
     package init(
         hostFiles: StoredHost, kubernetes: KubernetesOptions, link: SupervisorLink?
-    ) throws(CommandError) {
+    ) throws(HostError) {
         self.hostFiles = hostFiles
         self.kubernetes = kubernetes
         self.link = link
@@ -298,7 +298,7 @@ package struct NetworkProcess: Sendable {
         }
     }
 
-    func clientTLS() throws(CommandError) -> TLSClientOptions {
+    func clientTLS() throws(HostError) -> TLSClientOptions {
         var tls: TLSClientOptions = try directory.nodeTLS(Self.name)
         tls.isFromNode = true
         return tls

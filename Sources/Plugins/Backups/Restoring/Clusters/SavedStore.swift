@@ -66,7 +66,7 @@ package struct SavedStore {
 
     private func convert(to snapshot: String, in folder: String) throws -> EtcdDatabase.Imported {
         guard restore.goal == .snapshot else {
-            throw CommandError(
+            throw HostError(
                 "a snapshot of etcd has no archive to restore a time or revision from")
         }
         try Files.ensureDirectory(folder, mode: 0o700)

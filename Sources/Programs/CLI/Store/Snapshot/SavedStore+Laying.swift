@@ -17,7 +17,7 @@ extension SavedStore {
                 let outcome: Outcome = try prepare(scratch: scratch)
                 return (outcome.prepared.path, outcome)
             } catch {
-                throw CommandError("nothing is \(verb): \(error)")
+                throw HostError("nothing is \(verb): \(error)")
             }
         }
         for note in notes + outcome.prepared.notes + [outcome.startNote] { print("note: \(note)") }

@@ -9,11 +9,11 @@ import Restoring
 import Supervisor
 
 /// Throws, with exit code 3, if a new cluster lacks objects because they could not be read.
-func requireAllRead(_ unreadable: Int) throws(CommandError) {
+func requireAllRead(_ unreadable: Int) throws(HostError) {
     guard unreadable > 0 else { return }
-    throw CommandError(
+    throw HostError(
         "the new cluster lacks \(counted(unreadable, "object")) that could not be decrypted or"
-            + " decoded", exitCode: 3)
+            + " decoded", kind: .incomplete)
 }
 
 struct StoreImport: ParsableCommand {
@@ -58,7 +58,7 @@ struct StoreImport: ParsableCommand {
             let source: String = try InputPath.readable(file)
             try kubernetes ? importObjects(source, into: folder) : importFile(source, into: folder)
         } catch {
-            throw CommandError(wrapping: error)
+            throw HostError(wrapping: error)
         }
     }
 

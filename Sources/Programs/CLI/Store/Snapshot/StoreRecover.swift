@@ -34,15 +34,15 @@ struct StoreRecover: ParsableCommand {
     }
 
     func run() throws {
-        do { try recover() } catch let error where !(error is CommandError) {
+        do { try recover() } catch let error where !(error is HostError) {
             // A replica's own exit codes are meant for a supervisor.
-            throw CommandError(CommandError(wrapping: error).message)
+            throw HostError(HostError(wrapping: error).message)
         }
     }
 
     private func recover() throws {
         guard forceNewCluster else {
-            throw CommandError(
+            throw HostError(
                 "this makes a new cluster of one replica, and what only the lost replicas had is"
                     + " gone for good; add --force-new-cluster to do it")
         }

@@ -72,7 +72,7 @@ struct StoreSnapshotRestore: ParsableCommand {
             command.file = try InputPath.readable(file)
             try command.fill(folder)
         } catch {
-            throw CommandError(wrapping: error)
+            throw HostError(wrapping: error)
         }
     }
 
