@@ -149,7 +149,6 @@ nav:
           - changelog.md
           - reference/platforms.md
           - reference/packages.md
-          - reference/upgrades.md
           - conformance.md
           - PERFORMANCE.md
           - performance/cluster.md

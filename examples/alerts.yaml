@@ -22,8 +22,8 @@ groups:
     labels: {severity: warning}
     annotations:
       summary: "{{ $labels.file }} on {{ $labels.instance }} expires within 30 days."
-  # A witness is not scraped, so the servers report on it. Without such a report, as from
-  # release 0.4 or without a quorum, the servers that answer are counted.
+  # A witness is not scraped, so the servers report on it. Without such a report, as without
+  # a quorum, the servers that answer are counted.
   - alert: MartletMemberIsDown
     expr: >-
       min by (job, member) (martlet_store_voter_up) == 0

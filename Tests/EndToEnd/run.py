@@ -14,6 +14,7 @@ import importlib
 import os
 import pathlib
 import re
+import shlex
 import signal
 import sys
 import tempfile
@@ -107,6 +108,13 @@ def work(module, report, part):
         calls.chmod(0o622)
         calls.parent.chmod(0o711)
         os.environ["MARTLET_BLOCKING_CALLS"] = str(calls)
+        if previous := os.environ.get("MARTLET_TEST_PREVIOUS"):
+            # Another release's calls are not under test, and this build cannot name their frames.
+            wrapper = pathlib.Path(folder, "martlet")
+            wrapper.write_text("#!/bin/sh\nunset MARTLET_BLOCKING_CALLS\n"
+                               f'exec {shlex.quote(os.path.abspath(previous))} "$@"\n')
+            wrapper.chmod(0o755)
+            os.environ["MARTLET_TEST_PREVIOUS"] = str(wrapper)
         result = runner.run(load(module, part))
         faults = reports.faults(calls.read_text(errors="replace"))
     failures = [f"FAILED {test.id()}: {cause(trace)}\n{shorten(trace)}"

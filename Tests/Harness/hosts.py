@@ -13,6 +13,8 @@ from cluster import KUBECTL, MARTLET, is_gone, polled, run, wait_for
 from network import HOST, SERVER, Place, find_process, require_isolated_root
 
 SWITCH = "192.0.2.254"
+# The previous release's martlet, which tools/testing/build-previous builds.
+PREVIOUS = os.environ.get("MARTLET_TEST_PREVIOUS")
 
 
 class Machine(Place):

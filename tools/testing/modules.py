@@ -17,7 +17,7 @@ LIMIT_SECONDS = 600
 # These test what the README shows.
 README = ["test_readme", "test_application", "test_checked_build", "test_dashboard",
           "test_named_clusters", "test_packages", "test_plan", "test_store_pages", "test_tarball"]
-RELEASES = ["test_releases", "test_promises", "test_dump_sources"]
+RELEASES = ["test_releases", "test_previous_manual", "test_dump_sources"]
 ALWAYS = {*README, *RELEASES, *(area.story for area in AREAS.values())}
 
 

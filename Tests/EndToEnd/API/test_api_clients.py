@@ -200,13 +200,6 @@ class APIClients(unittest.TestCase):
 
         self.assertEqual([life(), life(3600), life(audiences=["vault"]), life(boundObjectRef=None)],
                          [YEAR, 3600, usual, usual])
-        self.martlet("config", "set", "extend-pod-tokens", "false")
-        self.cluster.stop()
-        self.cluster.up()
-        self.api = Client(self.cluster, admin=True)
-        self.assertEqual(life(), usual)
-        self.martlet("config", "set", "extend-pod-tokens", "true")
-        wait_for("an extended token", lambda: life() == YEAR)
         holder = Client(self.cluster, token=tokens[0])
         self.assertEqual(holder.get("/api"), 200)
         self.api.ask("DELETE", DEFAULT + "/pods/app")

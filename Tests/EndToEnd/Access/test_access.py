@@ -7,7 +7,7 @@ import pathlib
 import unittest
 
 from api_client import Client, signing_request
-from cluster import MARTLET, Cluster, run, wait_for
+from cluster import Cluster, wait_for
 from pods import IDLE, PodTools, container, pod
 
 CORE = "/api/v1/namespaces/default"
@@ -257,12 +257,6 @@ class Access(PodTools, unittest.TestCase):
             rule("impersonate-on:user-info:list", "configmaps nodes"),
             rule("impersonate-on:user-info:get", "pods/exec"), kind="ClusterRole")
         cy = {"Impersonate-User": "cy"}
-
-        def configure(value, status):
-            run([MARTLET, "config", "set", "constrained-impersonation", value,
-                 "--data-dir", self.cluster.directory])
-            wait_for(status, lambda: client.get(CORE + "/configmaps", cy) == status)
-
         self.assertEqual(client.get(CORE + "/configmaps", cy), 200)
         for path in CORE + "/secrets", CORE + "/pods/a/exec?command=id", "/api/v1/nodes":
             self.assertEqual(client.get(path, cy), 403, path)
@@ -272,8 +266,6 @@ class Access(PodTools, unittest.TestCase):
                 {"Impersonate-User": "bo"}, "impersonate"):
             self.assertIn(f"cannot {verb} resource",
                           client.ask("GET", CORE + "/secrets", None, headers)[1]["message"])
-        configure("false", 403)
-        configure("true", 200)
 
     def request_certificate(self, client, name, subject, signer="kube-apiserver-client"):
         pem = signing_request(f"{self.folder}/{name}.key", subject)

@@ -12,7 +12,7 @@ import unittest
 import urllib.parse
 
 from api_client import tls_context
-from cluster import MARTLET, Cluster, free_ports, is_gone, run, wait_for
+from cluster import Cluster, free_ports, is_gone, run, wait_for
 from hosts import Lan
 from images import require_containerd
 from network import HOST, NetworkCluster, require_isolated_root
@@ -231,10 +231,6 @@ class StandardPort(unittest.TestCase):
         def expect(answer, *arguments):
             wait_for(f"{answer} on 10250", lambda: summary(*arguments) == answer)
 
-        def configure(value):
-            run([MARTLET, "config", "set", "standard-kubelet-port", value,
-                 "--data-dir", cluster.directory])
-
         for number in 1, 2:
             for place in collector, HOST:
                 expect(f"node-{number}", place, f"10.244.{number}.1")
@@ -254,10 +250,6 @@ class StandardPort(unittest.TestCase):
         for through in None, service:
             expect("node-2", collector, "10.244.2.1", True, through)
         cluster.kubectl("delete", "networkpolicy", "scrape")
-        configure("false")
-        expect("refused", collector, "10.244.2.1", True, service)
-        expect("refused", collector, "10.244.1.1")
-        configure("true")
         expect("node-1", collector, "10.244.1.1")
         # A kubelet on the same machine can still bind the port, and then keeps it.
         with socket.create_server(("0.0.0.0", 10250)):

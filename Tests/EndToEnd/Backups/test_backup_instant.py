@@ -8,9 +8,8 @@ import signal
 import unittest
 
 from cluster import wait_for
-from hosts import Lan
+from hosts import PREVIOUS, Lan
 from ledger import CLAIM, Ledger
-from test_host_runbooks import PREVIOUS
 from test_join import PROCESS
 
 SKEW = "the claims of namespace default were copied at different instants"
@@ -165,18 +164,12 @@ class InstantTests(TwoHosts, unittest.TestCase):
 class MixedReleaseAgentTests(TwoHosts, unittest.TestCase):
     older = "a1"
 
-    def test_every_pod_gets_a_copy_and_the_old_agent_is_named(self):
+    def test_the_copy_shows_one_instant(self):
         out = self.save().out
         self.assertEqual(out.count("saved: as of one instant"), 3, out)
-        self.assertIn(SKEW + " (node a1: its agent is older than 0.7)", out)
-        self.assertTrue(all(self.ledger.saved_counts("file")))
+        self.assertNotIn(SKEW, out)
+        self.ledger.require_one_instant("file")
 
 
-@unittest.skipUnless(PREVIOUS, "MARTLET_TEST_PREVIOUS names an earlier martlet")
-class MixedReleaseServerTests(TwoHosts, unittest.TestCase):
+class MixedReleaseServerTests(MixedReleaseAgentTests):
     older = "s1"
-
-    def test_every_pod_gets_a_copy(self):
-        out = self.save("file --consistent").out
-        self.assertEqual(out.count("saved: as of one instant"), 3, out)
-        self.assertTrue(all(self.ledger.saved_counts("file")))

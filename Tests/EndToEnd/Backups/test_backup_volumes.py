@@ -14,10 +14,10 @@ import unittest
 
 from claims import CLAIM
 from cluster import MARTLET, RELEASES, Cluster, run, wait_for
-from hosts import Lan
+from hosts import PREVIOUS, Lan
 from images import BUSYBOX, require_containerd
 from network import require_isolated_root
-from test_host_runbooks import PREVIOUS, WRITER
+from test_host_runbooks import WRITER
 from test_join import PROCESS
 
 ROUNDS = 20 if os.environ.get("MARTLET_TEST_LONG") else 2
@@ -391,7 +391,7 @@ class HostTests(unittest.TestCase):
         self.write()
         listing = self.s1.run("martlet", "volume", "list")
         self.assertIn("default/data", listing.out)
-        self.assertIn("node a1 needs an upgrade to list them", listing.err)
+        self.assertNotIn("node a1", listing.err)
         self.assertIn("claim default/data on a1: saved",
                       self.s1.run("martlet", "backup", "save", "file", "--with-volumes").out)
         self.s1.stop()

@@ -238,17 +238,8 @@ class LocalClusters(unittest.TestCase):
                                     check=False).code, 7)
         self.martlet("stop --now shop")
         self.assertNotIn("-ingress", self.shell("nft list tables").out)
-
-        # An earlier release's cluster lacks this key, and gets no new port.
-        stored = self.clusters / "shop/network.json"
-        settings = json.loads(stored.read_text())
-        del settings["ingressForPods"]
-        stored.write_text(json.dumps(settings))
         self.martlet("start --name shop")
         wait_for(url, lambda: self.shell(f"curl -sm5 {url}").out == "apples", 90)
-        self.assertIn("exit code 7", self.shell(ask, check=False).err)
-        self.martlet("stop --now shop")
-        self.martlet("start --name shop --ingress-for-pods")
         wait_for("the ingress from a pod", lambda: "apples" in self.shell(ask).out, 90)
 
     def test_a_cluster_is_listed_and_stopped_without_its_folder(self):

@@ -1,4 +1,4 @@
-"""The cluster's settings: `martlet config`, flags, restores, and servers that differ."""
+"""The cluster's settings: `martlet config`, flags, restores, and records of earlier releases."""
 
 import json
 import pathlib
@@ -134,30 +134,23 @@ class SeveralHosts(unittest.TestCase):
         wait_for("the releases", lambda: f"'{release} on s1, s2, w'" in str(status(first)))
         wait_for("an upload of s2", lambda: list(remote.glob("*s2-*.age")))
 
-        # As release 0.4 leaves a server that has joined without backup flags.
-        second.stop()
+        # Up to release 0.7, a server could have values of its own.
         store = "--data-dir", "/var/lib/martlet"
-        record = json.loads(wait_for("the record", lambda: first.run(
-            "martlet", "store", "get", RECORD, *store)).out.splitlines()[1])
-        del record["servers"]["s2"]
+        found = first.run("martlet", "store", "get", RECORD, *store)
+        record = json.loads(found.out.splitlines()[1])
+        record["own"] = {"s2": {"backup-every": "3h", "backup-keep": "30", "backup-remote": ""}}
         first.run("martlet", "store", "put", RECORD, json.dumps(record), *store)
-        self.assertIn("s2 keeps its own settings until it is upgraded", config(first, "get").err)
-        for name in "settings.json", "backup.json":
-            (second.data / name).unlink()
-        second.start().ready()
-        row = wait_for("the settings", lambda: status(first).get("settings"))
-        self.assertTrue(row["healthy"])
-        self.assertIn("s2 differs: backup-every unset (the cluster's is 2h)", row["detail"])
+        wait_for("the conversion", lambda: config(second, "get", "backup-keep").out == "30\n")
+        self.assertRegex(config(second, "history").out, "the upgrade of s2 +backup-every +3h +2h")
+        wait_for("a warning", lambda: "has replaced its backup-every 3h with the cluster's 2h"
+                 in "".join(host.output for host in self.lan.machines))
+        self.assertEqual(status(second)["settings"]["detail"], "the same on all servers")
 
         wait_for("the removal", lambda: second.run("martlet", "node", "remove", "s1"))
         first.stop()
-        wait_for("a failure", lambda: "no server makes remote backups" in str(status(second)))
         earlier = set(remote.glob("*.age"))
-        config(second, "set", "backup-remote", str(remote))
-        config(second, "set", "backup-every", "2h")
         wait_for("a new upload", lambda: second.run("martlet", "backup", "now")
                  and set(remote.glob("*s2-*.age")) - earlier)
-        self.assertEqual(status(second)["settings"]["detail"], "the same on all servers")
 
     def test_a_servers_failed_start_pins_no_flag(self):
         server = self.lan.add("s1")
@@ -190,7 +183,6 @@ class SeveralHosts(unittest.TestCase):
         server.start("server", "--cluster-init", *PROCESS, "--api-address", API,
                      "--address-pool=192.0.2.112/30").ready()
         agent.join("agent", server, *PROCESS).ready()
-        self.assertEqual(config(server, "get", "extend-pod-tokens").out, "true\n")
         self.assertIn("run this on a server", config(agent, "get", check=False).err)
         for key in "api-address", "address-pool":
             self.assertIn("of node a1", config(server, "set", key, agent.address, check=False).err)

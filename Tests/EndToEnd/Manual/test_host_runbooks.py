@@ -1,26 +1,20 @@
 """The runbooks for upgrading and restoring a cluster of several hosts."""
 
-import contextlib
 import json
 import os
-import pathlib
 import shutil
-import subprocess
-import threading
 import unittest
 from unittest import mock
 
 from claims import CLAIM
-from cluster import MARTLET, Cluster, run, wait_for
+from cluster import wait_for
 from hosts import SWITCH, Lan
 from images import BUSYBOX, require_containerd
 from repository import MOTO, s3_server
 from test_join import PROCESS, long
 from test_runbooks import RESTORES, blocks
 
-PREVIOUS = os.environ.get("MARTLET_TEST_PREVIOUS")
-RELEASE_0_5 = os.environ.get("MARTLET_TEST_RELEASE_0_5")
-EXTRA_SECONDS = 900 if PREVIOUS else 300
+EXTRA_SECONDS = 300
 # Adds a row at each start, and prints how many there are.
 CONTAINER = {"name": "main", "image": BUSYBOX,
              "command": ["sh", "-c", "echo row >>/data/rows; wc -l </data/rows; exec sleep 9999"],
@@ -311,173 +305,3 @@ class HostRunbookTests(Runbook):
             self.paste("../guides/upgrade.md", 1, server)
         self.paste("../guides/upgrade.md", 2, self.agent)
         self.check_agent(s3)
-
-
-@unittest.skipUnless(PREVIOUS, "MARTLET_TEST_PREVIOUS names the previous release's martlet")
-class MixedReleaseTests(unittest.TestCase):
-    def test_each_mix_of_releases_serves_under_each_leader(self):
-        cluster = self.enterContext(contextlib.closing(Cluster(nodes=0)))
-        with mock.patch("cluster.MARTLET", PREVIOUS):
-            cluster.up()
-        cluster.stop()
-
-        def start(program, number):
-            process = subprocess.Popen(
-                [program, "server", "--data-dir", cluster.directory, "--replica", str(number)],
-                stderr=subprocess.DEVNULL, start_new_session=True)
-            self.addCleanup(process.wait)
-            self.addCleanup(process.terminate)
-            return process
-
-        def write_and_read(numbers):
-            for number in numbers:
-                names.append(f"secret/s{len(names):02}")
-                wait_for("a write", lambda number=number: cluster.kubectl(
-                    "create", "secret", "generic", names[-1][7:], context=f"martlet-{number}"))
-            for number in numbers:
-                listed = cluster.kubectl("get", "secrets", "-oname", context=f"martlet-{number}")
-                self.assertEqual(listed.out.split(), names)
-
-        names, servers = [], {number: start(PREVIOUS, number) for number in (1, 2, 3)}
-        write_and_read(servers)
-        for number, old in servers.items():
-            old.terminate()
-            old.wait()
-            write_and_read(servers.keys() - {number})
-            start(MARTLET, number)
-            for leader in servers:
-                write_and_read(servers)
-                cluster.store("transfer-leader", str(leader))
-
-    def test_three_servers_and_an_agent_upgrade_under_traffic(self):
-        require_containerd()
-        lan = Lan()
-        self.addCleanup(lan.close)
-        s1, s2, s3, agent = hosts = [lan.add(name) for name in ("s1", "s2", "s3", "a1")]
-        for host in hosts:
-            host.install(PREVIOUS)
-        s1.start("server", "--cluster-init").ready()
-        for host, role in (s2, "server"), (s3, "server"), (agent, "agent"):
-            host.join(role, s1).ready()
-        wait_for("three voters", lambda: len(s1.voters()) == 3)
-        script = "mkdir /tmp/www; hostname >/tmp/www/index.html; exec httpd -f -p 8080 -h /tmp/www"
-        for host in hosts:
-            s1.create("Pod", host.name, {"nodeName": host.name, "containers": [
-                {"name": "main", "image": BUSYBOX, "command": ["sh", "-c", script]}]})
-        s1.kubectl("label", "pods", "--all", "tier=web")
-        address = s1.create("Service", "web", {
-            "selector": {"tier": "web"}, "ports": [{"port": 80, "targetPort": 8080}],
-        })["spec"]["clusterIP"]
-
-        def fetch(host):
-            try:
-                with host.open_socket() as client:
-                    client.connect((address, 80))
-                    client.sendall(b"GET / HTTP/1.0\r\n\r\n")
-                    return client.makefile().read().split()[-1]
-            except (OSError, IndexError) as error:
-                return f"{error!r} on {host.name}"
-
-        def containers():
-            return [(status["containerID"], status["restartCount"], status["ready"])
-                    for pod in s1.get("pods")["items"]
-                    for status in pod["status"]["containerStatuses"]]
-
-        def send():
-            while not done.wait(0.05):
-                answers.update(map(fetch, hosts))
-
-        names, answers, done = {host.name for host in hosts}, set(), threading.Event()
-        for host in hosts:
-            wait_for("all pods", lambda host=host: {fetch(host) for _ in range(30)} == names)
-        before = containers()
-        traffic = threading.Thread(target=send)
-        traffic.start()
-        self.addCleanup(traffic.join)
-        self.addCleanup(done.set)
-        for host in hosts:
-            host.stop()
-            other = s2 if host is s1 else s1
-            wait_for("a write", lambda host=host, other=other: other.kubectl(
-                "annotate", "service", "web", f"upgrading={host.name}", "--overwrite"))
-            host.install(MARTLET)
-            host.start().ready()
-        wait_for("a healthy cluster", lambda: s1.run("martlet", "status"))
-        done.set()
-        traffic.join()
-        self.assertEqual((answers, containers()), (names, before))
-
-    def upgrade_hosts(self, order):
-        lan = Lan()
-        self.addCleanup(lan.close)
-        hosts = {name: lan.add(name) for name in order}
-        server, agent = hosts["server"], hosts["agent"]
-        for host in hosts.values():
-            host.install(PREVIOUS)
-        server.start("server", "--cluster-init", "--runtime", "process").ready()
-        agent.join("agent", server, "--runtime", "process").ready()
-
-        def serve(name):
-            server.pod(name, "agent")
-            service = server.create("Service", name, {
-                "selector": {"app": name}, "ports": [{"port": 80, "targetPort": 8080}]})
-            for host in hosts.values():
-                host.wait(name, service["spec"]["clusterIP"])
-
-        serve("first")
-        for name, host in hosts.items():
-            host.stop()
-            host.install(MARTLET)
-            host.start().ready()
-            serve("after-" + name)
-            server.kubectl("delete", "pod", "after-" + name, "--grace-period=1", "--timeout=60s")
-        status = server.get("pod", "first")["status"]
-        self.assertEqual((status["phase"], status["containerStatuses"][0]["restartCount"]),
-                         ("Running", 0))
-        self.assertEqual(len(list(agent.home.glob("log/containers/first_default_main-*.log"))), 1)
-
-    def test_containers_are_adopted_and_their_logs_published(self):
-        require_containerd()
-        cluster = self.enterContext(
-            contextlib.closing(Cluster(replicas=1, flags=["--runtime=containerd"])))
-        with mock.patch("cluster.MARTLET", PREVIOUS):
-            cluster.up()
-        wait_for("a pod", lambda: cluster.kubectl(
-            "run", "old", "--image", BUSYBOX, "--", "sh", "-c", "while date; do sleep 1; done"))
-        cluster.kubectl("wait", "--for=condition=Ready", "pod/old", "--timeout=50s")
-        before = cluster.get_json("pod", "old")["status"]["containerStatuses"][0]["containerID"]
-        cluster.kill_everything()
-        cluster.up()
-        link = pathlib.Path(
-            cluster.directory, f"node-1/log/containers/old_default_old-{before[-64:]}.log")
-        wait_for("the link", link.exists)
-        size = link.stat().st_size
-        wait_for("the log grows", lambda: link.stat().st_size > size)
-        self.assertEqual(
-            cluster.get_json("pod", "old")["status"]["containerStatuses"][0]["containerID"], before)
-
-    @unittest.skipUnless(RELEASE_0_5, "MARTLET_TEST_RELEASE_0_5 names that release's martlet")
-    def test_only_an_old_servers_rewind_comes_with_a_warning(self):
-        cluster = self.enterContext(contextlib.closing(Cluster(replicas=1, nodes=0)))
-
-        def preview(name):
-            made = wait_for("a write", lambda: cluster.kubectl(
-                "create", "configmap", name, "-o", "jsonpath={.metadata.resourceVersion}"))
-            cluster.kubectl("delete", "configmap", name)
-            done = run([MARTLET, "undo", "-n", "default", "--to", made.out, "--dry-run",
-                        "--kubeconfig", cluster.directory + "/kubeconfig"])
-            self.assertIn(name, done.out)
-            return done.err
-
-        with mock.patch("cluster.MARTLET", RELEASE_0_5):
-            cluster.up()
-        self.assertIn("also takes back leader locks", preview("before"))
-        cluster.stop()
-        cluster.up()
-        self.assertNotIn("warning", preview("after"))
-
-    def test_an_old_agent_works_with_a_new_server(self):
-        self.upgrade_hosts(["server", "agent"])
-
-    def test_a_new_agent_works_with_an_old_server(self):
-        self.upgrade_hosts(["agent", "server"])

@@ -7,15 +7,12 @@ import unittest
 
 from cluster import wait_for
 from dual_stack_cases import fetch
-from hosts import Lan
+from hosts import PREVIOUS, Lan
 from network import HOST
 
 API, BALANCER, INGRESS = "192.0.2.119", "192.0.2.120", "192.0.2.121"
 EXCLUDED = "node.kubernetes.io/exclude-from-external-load-balancers"
 PROCESS = "--runtime", "process"
-PREVIOUS = os.environ.get("MARTLET_TEST_PREVIOUS")
-# This is the last release whose hosts give an address up when they lose the store.
-RELEASE_0_4 = os.environ.get("MARTLET_TEST_RELEASE_0_4")
 
 
 def has(machine, address=BALANCER):
@@ -178,24 +175,3 @@ class TwoHosts(unittest.TestCase):
     def test_an_agent_of_the_previous_release_keeps_its_address(self):
         self.agent.install(PREVIOUS)
         self.check_that_the_agent_serves_on_without_its_lease()
-
-    @unittest.skipUnless(RELEASE_0_4, "MARTLET_TEST_RELEASE_0_4 names that release's martlet")
-    def test_an_older_server_takes_the_holder_for_a_stranger_until_it_is_back(self):
-        self.server.install(RELEASE_0_4)
-        self.start()
-        block_store(self.agent, True)
-        wait_for("its report", lambda: not published(self.server, "service", "web"))
-        wait_for("its Lease", lambda: lease_holder(self.server) == "server")
-        self.assertEqual(ask_anew(), "web")
-        block_store(self.agent, False)
-        wait_for("the address", lambda: published(self.server, "service", "web") == [BALANCER])
-        HOST.wait("web", BALANCER)
-
-    @unittest.skipUnless(RELEASE_0_4, "MARTLET_TEST_RELEASE_0_4 names that release's martlet")
-    def test_an_older_agent_holds_an_address_and_is_succeeded(self):
-        self.agent.install(RELEASE_0_4)
-        self.start()
-        block_store(self.agent, True)
-        self.addCleanup(block_store, self.agent, False)
-        wait_for("the move", lambda: has(self.server) and not has(self.agent))
-        HOST.wait("web", BALANCER)

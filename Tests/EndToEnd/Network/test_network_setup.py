@@ -83,8 +83,7 @@ class NetworkSetup(unittest.TestCase):
         cluster.up()
         self.assertEqual(cluster.settings, {
             "format": 1, "serviceCIDR": "10.96.0.0/16", "clusterCIDR": "10.244.0.0/16",
-            "clusterCIDRFixed": False, "proxyMode": "nftables",
-            "localPoolSince": "1970-01-01T00:00:00Z", "ingressForPods": True})
+            "clusterCIDRFixed": False, "proxyMode": "nftables"})
         pod = cluster.pod("a")
         self.assertIsNone(pod.address6)
         self.assertIn(" mtu 1400 ", pod.run("ip", "link", "show", "eth0").out)

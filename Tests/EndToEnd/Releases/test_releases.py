@@ -3,10 +3,11 @@
 import json
 import os
 import pathlib
+import re
 import shutil
 import unittest
 
-from cluster import DUMP, MARTLET, RELEASES, Cluster, run, wait_for
+from cluster import DUMP, KUBECTL, MARTLET, RELEASES, Cluster, run, wait_for
 from network import require_isolated_root
 
 # The volumes of the samples name a directory here.
@@ -15,6 +16,8 @@ FOLDER = pathlib.Path("/srv/sample")
 
 class ReleaseChecks:
     """Each archive has a data directory, a snapshot of it, and a list of its objects."""
+
+    remembers_flags = True
 
     def setUp(self):
         require_isolated_root()
@@ -33,6 +36,29 @@ class ReleaseChecks:
         for volumes in (FOLDER / "cluster").glob("*/storage"):
             shutil.copytree(volumes, FOLDER / "restored" / volumes.parent.name / "storage")
         self.check(Cluster(FOLDER / "restored", replicas=1))
+
+    def test_a_start_without_flags_keeps_the_settings(self):
+        self.start()
+
+    def start(self, **variables):
+        """Starts the sample, whose ports are not the usual ones, and checks what it remembers."""
+        place = "--data-dir", str(FOLDER / "cluster")
+        self.addCleanup(run, [MARTLET, "stop", "--now", *place], check=False)
+        run([MARTLET, "start", *place], cwd=FOLDER, timeout=120,
+            env={**(variables or os.environ), "HOME": str(FOLDER)})
+        kubeconfig = FOLDER / "cluster/kubeconfig"
+        members = run([MARTLET, "store", "member", "list", *place]).out
+        if self.remembers_flags:
+            self.assertRegex(kubeconfig.read_text(), "server: https://127.0.0.1:16443")
+            self.assertIn("127.0.0.1:12379", members)
+        self.assertEqual(sorted(re.findall(r"replica-\d", members)),
+                         ["replica-1", "replica-2", "replica-3"])
+        found = json.loads(run([KUBECTL, "--kubeconfig", str(kubeconfig), "get", "-o", "json",
+                                "node/node-1", "servicecidr/kubernetes"]).out)["items"]
+        self.assertRegex(found[0]["status"]["nodeInfo"]["containerRuntimeVersion"], "^martlet://")
+        self.assertEqual(found[1]["spec"]["cidrs"], ["10.96.0.0/16"])
+        # The upgrade has changed none of the cluster's settings.
+        self.assertEqual(len(run([MARTLET, "config", "history", *place]).out.splitlines()), 1)
 
     def check_keys(self, cluster):
         """The store has every key of the snapshot, byte for byte, at the snapshot's revision."""
@@ -80,6 +106,7 @@ class ReleaseChecks:
 
 class Release01Tests(ReleaseChecks, unittest.TestCase):
     release = "0.1"
+    remembers_flags = False
 
     def check_features(self, cluster):
         """Objects of this release have no managedFields until their first server-side apply."""
@@ -92,6 +119,7 @@ class Release01Tests(ReleaseChecks, unittest.TestCase):
 
 class Release02Tests(ReleaseChecks, unittest.TestCase):
     release = "0.2"
+    remembers_flags = False
 
     def check_features(self, cluster):
         row = (FOLDER / "volume.txt").read_text()
@@ -121,8 +149,6 @@ class Release04Tests(Release03Tests):
 class Release05Tests(Release03Tests):
     release = "0.5"
     standard_class = "d4f46c76-078d-4695-a185-a7df3d21a01a"
-    extends_pod_tokens = ""
-    turned_on_for_hosts = ()
 
     def check_features(self, cluster):
         super().check_features(cluster)
@@ -137,7 +163,6 @@ class Release05Tests(Release03Tests):
             return run([MARTLET, "config", *words, "--data-dir", cluster.directory]).out.strip()
 
         # The stored settings take a change, and the upgrade itself has made none.
-        self.assertEqual(config("get", "extend-pod-tokens"), self.extends_pod_tokens)
         config("set", "history-retention", "7h")
         self.assertEqual(config("get", "history-retention"), "7h")
         stored, for_hosts = (json.loads(cluster.etcdctl(
@@ -146,26 +171,22 @@ class Release05Tests(Release03Tests):
         self.assertEqual([change["after"] for change in stored["history"]],
                          [{"history-retention": "7h"}])
         self.assertEqual(for_hosts["values"], {
-            "history-retention": "7h", **dict.fromkeys(self.turned_on_for_hosts, "true")})
+            "history-retention": "7h", "pod-topology-labels": "true",
+            "standard-kubelet-port": "true"})
 
-    def test_a_restart_keeps_the_environment_the_seals_and_the_cluster_version(self):
+    def test_a_start_without_flags_keeps_the_settings(self):
+        """It also keeps the environment, the seals and the cluster version."""
         directory = FOLDER / "cluster"
         remembered = json.loads((directory / "flags.json").read_text())["environment"]
         files = [directory / f"replica-{number}/{name}" for number in (1, 2, 3)
                  for name in ("keyspace/data.mdb", "cluster-version")]
         opened = [self.enterContext(file.open("rb")) for file in files]
-        settings = json.loads((directory / "settings.json").read_text())
-        self.addCleanup(run, [MARTLET, "stop", "--now", "--data-dir", str(directory)], check=False)
         shell = {name: value for name, value in os.environ.items() if name not in remembered}
-        run([MARTLET, "start", "--data-dir", str(directory)], cwd=FOLDER, timeout=120,
-            env={**shell, "HOME": str(FOLDER), "PATH": "/usr/bin"})
+        self.start(**{**shell, "PATH": "/usr/bin"})
         pid = int((directory / "replica-1.pid").read_text())
         variables = pathlib.Path(f"/proc/{pid}/environ").read_text().split("\0")
         remembered["PATH"] = ":".join(dict.fromkeys(remembered["PATH"].split(":")))
         self.assertEqual({"=".join(pair) for pair in remembered.items()} - set(variables), set())
-        self.assertIn("127.0.0.1:16443", (directory / "kubeconfig").read_text())
-        self.assertLessEqual(settings.items(),
-                             json.loads((directory / "settings.json").read_text()).items())
         # A replica that rejected its seal or its cluster version would have made a new file.
         self.assertEqual([file.stat().st_ino for file in files],
                          [os.fstat(file.fileno()).st_ino for file in opened])
@@ -174,10 +195,8 @@ class Release05Tests(Release03Tests):
 class Release06Tests(Release05Tests):
     release = "0.6"
     standard_class = "b1c4c430-635d-41d3-9b4d-c2672ffdb808"
-    extends_pod_tokens = "true"
 
 
 class Release07Tests(Release06Tests):
     release = "0.7"
     standard_class = "d05af70a-f83b-4867-99a6-63e6304a86e7"
-    turned_on_for_hosts = "pod-topology-labels", "standard-kubelet-port"
