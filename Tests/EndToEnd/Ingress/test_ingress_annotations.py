@@ -71,6 +71,21 @@ class Annotations(unittest.TestCase):
         self.assertEqual(self.ask(Host="tls.test:1").getheader("location"),
                          f"https://tls.test:{self.cluster.tls_port}/")
 
+    def test_hosts_with_a_certificate_are_redirected_by_default(self):
+        prefix = "nginx.ingress.kubernetes.io/"
+        for self.host, annotations, secured, status in [
+                ("usual", {prefix + "proxy-body-size": "1m"}, "usual.test", 308),
+                ("wild", {prefix + "proxy-body-size": "1m"}, "*.test", 308),
+                ("other", {prefix + "proxy-body-size": "1m"}, "else.test", 200),
+                ("off", {prefix + "ssl-redirect": "false"}, "off.test", 200),
+                ("own", {}, "own.test", 200)]:
+            item = ingress(self.host, "web")
+            item["metadata"] = {"name": self.host, "annotations": annotations}
+            item["spec"]["tls"] = [{"hosts": [secured], "secretName": "site"}]
+            self.cluster.apply(item)
+            wait_for("the route", lambda: self.ask().status != 404)
+            self.assertEqual(self.ask().status, status, self.host)
+
     def test_limits(self):
         self.route("limits", proxy_body_size="1k", proxy_read_timeout="2")
         bodies = [bytes(1024), bytes(1025), iter([bytes(600)] * 2)]

@@ -53,7 +53,8 @@ package final class RoutePolicy: Sendable {
     private let denied: [IPNetwork]
     package let isClosed: Bool
 
-    init(_ reader: inout AnnotationReader, namespace: String, hasTLS: Bool) {
+    init(_ reader: inout AnnotationReader, namespace: String, hasTLS: Bool, nginxHosts: Set<String>)
+    {
         // Also with an invalid value: read as plain text, a pattern would lose its requests.
         let asksForRegex: Bool = reader.has("use-regex") && reader.flag("use-regex") != false
         rewrites = reader.has("rewrite-target")
@@ -61,7 +62,7 @@ package final class RoutePolicy: Sendable {
         rewriteTarget = reader.read("rewrite-target", expecting: "a path, with $1 to $9") {
             PathRewrite.isValid($0) ? $0 : nil
         }
-        schemes = SchemeRule(&reader, hasTLS: hasTLS)
+        schemes = SchemeRule(&reader, hasTLS: hasTLS, nginxHosts: nginxHosts)
         appRoot = Redirect.appRoot(&reader)
         redirectsFromWWW = reader.flag("from-to-www-redirect") == true
         backendHost = reader.read(
@@ -130,7 +131,9 @@ package final class RoutePolicy: Sendable {
         guard satisfiesAny || admits(origin.address) else {
             return Refusal(403, "this address may not use the route")
         }
-        if schemes.needsTLS, !origin.isSecure, !values.backend.answersChallenge(request.path) {
+        if !origin.isSecure, schemes.needsTLS(host: request.host),
+            !values.backend.answersChallenge(request.path)
+        {
             // A client that used the default port came through something that forwards 443 too.
             let namesPort: Bool =
                 parsed.headers["host"]?.dropFirst(request.host.count)

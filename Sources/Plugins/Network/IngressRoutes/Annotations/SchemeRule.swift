@@ -2,6 +2,8 @@
 enum SchemeRule: Sendable {
     case both
     case redirectsToTLS
+    /// The default of ingress-nginx, for the hosts that have a certificate.
+    case redirectsHostsToTLS(Set<String>)
     /// Another Ingress may serve the same path the other way.
     case only(isSecure: Bool)
 
@@ -10,25 +12,38 @@ enum SchemeRule: Sendable {
         "web": false, "http": false, "websecure": true, "https": true,
     ]
 
-    init(_ reader: inout AnnotationReader, hasTLS: Bool) {
+    /// - Parameter nginxHosts: those with a certificate, if the Ingress is written for ingress-nginx.
+    init(_ reader: inout AnnotationReader, hasTLS: Bool, nginxHosts: Set<String>) {
         // Charts set several of these, and their users change only that of ingress-nginx.
-        func first(_ names: String...) -> Bool {
-            names.compactMap { reader.flag($0) }.first == true
+        func first(_ names: String...) -> Bool? {
+            names.compactMap { reader.flag($0) }.first
         }
-        let isForced: Bool = first(
+        let isForced: Bool? = first(
             "force-ssl-redirect", "ingress.kubernetes.io/force-ssl-redirect",
             "nginx.org/redirect-to-https", "haproxy.org/ssl-redirect", "haproxy.com/ssl-redirect")
-        let isAsked: Bool = first(
+        let isAsked: Bool? = first(
             "ssl-redirect", "ingress.kubernetes.io/ssl-redirect", "nginx.org/ssl-redirect",
             "haproxy-ingress.github.io/ssl-redirect")
         let only: Bool? = Self.traefikScheme(&reader)
-        let redirects: Bool = isForced || isAsked && hasTLS
-        self = redirects && only != true ? .redirectsToTLS : only.map(Self.only) ?? .both
+        let redirects: Bool = isForced == true || isAsked == true && hasTLS
+        let usual: SchemeRule =
+            isAsked == nil && !nginxHosts.isEmpty ? .redirectsHostsToTLS(nginxHosts) : .both
+        self = redirects && only != true ? .redirectsToTLS : only.map(Self.only) ?? usual
     }
 
     /// Whether the only scheme that the route takes is the secure one; nil if it takes both.
     var soleScheme: Bool? { if case .only(let isSecure) = self { isSecure } else { nil } }
-    var needsTLS: Bool { if case .redirectsToTLS = self { true } else { soleScheme == true } }
+
+    func needsTLS(host: String) -> Bool {
+        switch self {
+        case .both: false
+        case .redirectsToTLS: true
+        case .redirectsHostsToTLS(let hosts):
+            hosts.contains(host) || hosts.contains("")
+                || wildcard(covering: host).map(hosts.contains) == true
+        case .only(let isSecure): isSecure
+        }
+    }
 
     private static func traefikScheme(_ reader: inout AnnotationReader) -> Bool? {
         let router: String = AnnotationCatalog.traefik + "router."

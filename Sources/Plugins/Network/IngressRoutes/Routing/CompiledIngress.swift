@@ -90,12 +90,18 @@ struct CompiledIngress: Sendable {
         var reader = AnnotationReader(ingress.metadata.annotations)
         owner = RouteOwner(object, usesNginxAnnotations: reader.hasNginxAnnotations)
         canary = Canary(&reader)
-        policy =
-            canary != nil || reader.isEmpty
-            ? nil : RoutePolicy(&reader, namespace: object.namespace, hasTLS: !tls.isEmpty)
-        problems = reader.warnings(mayClose: canary == nil)
         let hosts: [String] = rules.isEmpty ? [""] : rules.map(\.host)
         self.hosts = hosts
+        let isForNginx: Bool = owner.usesNginxAnnotations || className == "nginx"
+        let secured: Set<String> =
+            isForNginx
+            ? Set(tls.contains { $0.hosts.isEmpty } ? hosts : []).union(tls.flatMap(\.hosts)) : []
+        policy =
+            canary != nil || reader.isEmpty && secured.isEmpty
+            ? nil
+            : RoutePolicy(
+                &reader, namespace: object.namespace, hasTLS: !tls.isEmpty, nginxHosts: secured)
+        problems = reader.warnings(mayClose: canary == nil)
         defaultTarget =
             ingress.spec.defaultBackend.exists ? Target(ingress.spec.defaultBackend) : nil
         certificates = tls.filter { !$0.secretName.isEmpty }.map {
