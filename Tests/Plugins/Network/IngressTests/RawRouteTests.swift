@@ -62,4 +62,17 @@ struct RawRouteTests {
         let service = object(.service, "s", ["spec": ["ports": ports]])
         #expect(GatewayPlan([raw("g", [listener]), route, service]).reasons(route) == reasons)
     }
+
+    @Test func `No datagram is relayed to the port of the hosts' tunnel`() {
+        let spec: JSON = [
+            "parentRefs": [["name": "g"]], "rules": [["backendRefs": [["name": "s", "port": 53]]]],
+        ]
+        let ports: JSON = [["name": "web", "port": 53, "protocol": "UDP"]]
+        let plan = GatewayPlan([
+            raw("g", ["UDP"]), object(GatewayAPI.udpRoute, "r", ["spec": spec]),
+            object(.service, "s", ["spec": ["ports": ports]]), slice(of: "s", port: 8_472),
+            slice(of: "s", port: 53),
+        ])
+        #expect(plan.router.backends.values.flatMap(\.endpoints).map(\.port) == [53])
+    }
 }

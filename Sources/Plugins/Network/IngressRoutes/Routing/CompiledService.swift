@@ -3,6 +3,7 @@ import Documents
 import NetworkBudget
 import ObjectCache
 import Objects
+import PluginParameters
 import Views
 
 import struct Streams.DialRule
@@ -94,6 +95,8 @@ struct CompiledService: Sendable {
         for port in slice.ports
         where ports[port.name ?? ""] != nil || udpNames.contains(port.name ?? "") {
             guard let number = port.port.flatMap({ UInt16(exactly: $0) }) else { continue }
+            // A relayed datagram has a host's address, so the tunnel would unpack it.
+            if udpNames.contains(port.name ?? ""), number == NetworkConstants.vxlanPort { continue }
             slices[port.name ?? "", default: []].append((number, addresses))
         }
     }
