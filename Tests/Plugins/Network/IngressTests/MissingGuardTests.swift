@@ -19,6 +19,17 @@ struct MissingGuardTests {
         #expect(cluster.plan.target("n", "/") == "web")
     }
 
+    @Test func `No broader rule of another namespace answers for it`() {
+        let dropped = ingress("a", ["rules": [rule("n", "/admin", "web")]], in: "n")
+        let standIn = MissingGuard.object(
+            .ingress, namespace: "n", places: MissingGuard.places(in: dropped))
+        var cluster = Cluster()
+        cluster.move(to: [ingress("all", ["rules": [rule("", "/", "web")]], in: "m"), standIn])
+        #expect(cluster.plan.target("n", "/admin/users") == "closed")
+        #expect(
+            cluster.plan.target("n", "/") == "web" && cluster.plan.target("m", "/admin") == "web")
+    }
+
     @Test(arguments: [GatewayAPI.httpRoute, GatewayAPI.backendTLSPolicy])
     func `Routes reach no backend`(kind: ResourceKind) {
         let site = route("site", on: "g", backends: [["name": "web", "port": 80]])

@@ -17,6 +17,7 @@ package struct CopyLedger: Sendable {
         let createRevision: Int64
         let bytes: Int
         let isGuard: Bool
+        let guarded: [MissingGuard.Place]
         /// Without its message.
         let refusal: EventRecord
 
@@ -34,7 +35,8 @@ package struct CopyLedger: Sendable {
         /// Some of the refused objects, by key.
         var refusals: [BytesKey: EventRecord] = [:]
         var isIncomplete: Bool = false
-        var lacksGuard: Bool = false
+        /// Nil unless a guard is refused.
+        var unguarded: [MissingGuard.Place]?
 
         mutating func insert(_ copy: Copy) {
             copies.insert(copy, at: position(copy.createRevision, copy.key))
@@ -136,7 +138,7 @@ package struct CopyLedger: Sendable {
         let copy = Copy(
             key: stored.key, createRevision: stored.createRevision,
             bytes: Self.bytes(of: object.json, storedBytes: stored.value.count), isGuard: isGuard,
-            refusal: refusal)
+            guarded: isGuard ? MissingGuard.places(in: object) : [], refusal: refusal)
         let old: Copy? = remove(stored.key, kind, name)
         namespaces[name, default: Namespace()].groups[kind, default: Group()].insert(copy)
         charge(copy.bytes, to: name)
@@ -212,8 +214,11 @@ package struct CopyLedger: Sendable {
             group.refusals[BytesKey(copy.key)] = copy.refusal
         }
         group.isIncomplete = true
-        if copy.isGuard, !exchange(&group.lacksGuard, with: true) {
-            let standIn: KeyValue = MissingGuard.stored(kind, namespace: name)
+        let known: [MissingGuard.Place] = group.unguarded ?? []
+        let places = Array(
+            (known + copy.guarded.filter { !known.contains($0) }).prefix(MissingGuard.placesMax))
+        if copy.isGuard, exchange(&group.unguarded, with: places) != places {
+            let standIn: KeyValue = MissingGuard.stored(kind, namespace: name, places: places)
             changes[kind, default: []].append(Event(kind: .put, keyValue: standIn))
         }
         namespaces[name]?.groups[kind] = group

@@ -16,6 +16,8 @@ package struct NamespaceObjects: Sendable {
     let ingresses: [CachedObject]
     /// Whether an Ingress that restricts access is missing, for lack of memory.
     let lacksGuard: Bool
+    /// What the Ingresses without a copy restrict.
+    let unguarded: [MissingGuard.Place]
     let services: [CachedObject]
     let slices: [CachedObject]
     private var classes: [String: NetworkingV1.IngressClassSpec] = [:]
@@ -26,6 +28,9 @@ package struct NamespaceObjects: Sendable {
         let listed: [CachedObject] = view.entries(.ingress, index: .namespace, key: namespace)
         ingresses = listed.filter { $0.name != MissingGuard.name }
         lacksGuard = ingresses.count < listed.count
+        unguarded =
+            listed.first { $0.name == MissingGuard.name }?.transientObject.map(MissingGuard.places)
+            ?? []
         services = view.entries(.service, index: .namespace, key: namespace)
         slices = view.entries(.endpointSlice, index: .namespace, key: namespace)
         for object in view.all(.ingressClass) {

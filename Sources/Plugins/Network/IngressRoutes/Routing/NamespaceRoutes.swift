@@ -75,6 +75,7 @@ package struct NamespaceRoutes: Sendable {
     ) {
         namespace = objects.namespace
         read(objects.ingresses, earlier?.entries ?? [])
+        unservedGuards = objects.unguarded.map(UnservedGuard.init)
         admit(objects, memory.routes)
         var lookup = ServiceLookup(objects, earlier: earlier?.services ?? [:], rule: rule)
         let served: [CompiledIngress] = entries.filter(\.isServed).map(\.ingress)

@@ -1,5 +1,6 @@
 import Basics
 import Documents
+import NetworkBudget
 import Objects
 import Views
 
@@ -54,6 +55,17 @@ struct UnservedGuard: Sendable {
             if spec.defaultBackend.exists { all.append(UnservedGuard(defaultFor: rule.host)) }
         }
         return spec.rules.isEmpty ? [UnservedGuard(defaultFor: "")] : all
+    }
+
+    /// Without its Ingress, the path may be of any type.
+    init(_ place: MissingGuard.Place) {
+        host = place.host
+        specificity = Specificity(hostPattern: host, path: place.path, isExact: false)
+        let text: String =
+            PathPattern.needsCompiling(place.path)
+            ? literalPrefix(ofPattern: place.path) : place.path
+        let whole: Bytes = normalizedPath(Bytes(text.utf8)) ?? Bytes(text.utf8)
+        (start, match) = (whole.dropLast(whole.last == .slash ? 1 : 0).map(\.lowered), .text)
     }
 
     /// It gives way to every rule with a path, and to no other default backend.
