@@ -86,6 +86,18 @@ int martlet_add_ipv6(
     return error;
 }
 
+int martlet_reject_ipv4(const uint8_t *address) {
+    int descriptor = open_in(0, AF_INET, NULL);
+    if (descriptor < 0) return -descriptor;
+    struct sockaddr_in target = {.sin_family = AF_INET};
+    memcpy(&target.sin_addr, address, sizeof target.sin_addr);
+    struct rtentry route = {.rt_flags = RTF_UP | RTF_HOST | RTF_REJECT};
+    memcpy(&route.rt_dst, &target, sizeof target);
+    int error = ioctl(descriptor, SIOCADDRT, &route) == 0 || errno == EEXIST ? 0 : errno;
+    close(descriptor);
+    return error;
+}
+
 void martlet_forget_neighbour(const char *name, const uint8_t *address, uint8_t length) {
     struct {
         struct nlmsghdr header;

@@ -177,6 +177,19 @@ class NodeCare(PodTools, unittest.TestCase):
                              "admin", "--", "sh", "-c", "mount -t tmpfs x /tmp && echo mounted")
         self.logged("patient", "mounted", "-c", "admin")
 
+    def test_a_confined_pod_has_no_raw_sockets_but_may_ping(self):
+        script = "grep CapBnd /proc/self/status; cat /proc/sys/net/ipv4/ping_group_range"
+        for name, level in ("free", "privileged"), ("confined", "baseline"):
+            self.cluster.kubectl("label", "namespace", "default", "--overwrite",
+                                 "pod-security.kubernetes.io/enforce=" + level)
+            self.create(pod(name, container(script)))
+        self.cluster.kubectl("label", "namespace", "default", "pod-security.kubernetes.io/enforce-")
+        net_raw = 1 << 13
+        self.assertTrue(int(self.output("free").split()[1], 16) & net_raw)
+        _, mask, first, last = self.output("confined").split()
+        self.assertEqual((int(mask, 16) & net_raw, first), (0, "0"))
+        self.assertGreaterEqual(int(last), 65535)
+
     def test_a_new_image_restarts_the_container(self):
         self.hub.push("library/next:1", Image())
         self.create(pod("moving", container(IDLE), restartPolicy="Always"))

@@ -197,6 +197,19 @@ class APlainUser(unittest.TestCase):
         self.martlet("undo", "service/web", "--context=one", "--yes")
         wait_for("the undo", lambda: self.fetch("http://web").out == "one\n")
 
+    def test_3_a_confined_pod_cannot_reach_the_host(self):
+        self.kubectl("create", "namespace", "guest")
+        self.kubectl("label", "namespace", "guest", "pod-security.kubernetes.io/enforce=baseline")
+        wait_for("the pod", lambda: self.kubectl(
+            "run", "-nguest", "p", "--image", BUSYBOX, "--command", "sleep", "999"))
+        self.kubectl("wait", "-nguest", "pod/p", "--for=condition=Ready", f"--timeout={PATIENCE}s")
+        done = self.kubectl(
+            "exec", "-nguest", "p", "--", "sh", "-c", "cat /proc/sys/net/ipv4/ping_group_range;"
+            f" wget -qO- http://{HOST}:{self.registry_port}/v2/", check=False)
+        self.assertEqual(done.out, "0\t65535\n")
+        self.assertRegex(done.err, "No route to host|unreachable")
+        self.kubectl("delete", "-nguest", "pod/p", "--grace-period=1")
+
     def test_4_a_udp_port_and_a_forwarded_one(self):
         self.kubectl("expose", "pod/db-0", "--type=NodePort", "--port=53", "--protocol=UDP",
                      "--override-type=json", "--overrides",

@@ -7,7 +7,7 @@ extension AdmissionChain {
         chain.mutators = [
             NamespaceLifecycle(), LimitRanger(), ServiceAccountAdmission(), PodPriority(),
             DefaultTolerations(), RuntimeClassAdmission(), DefaultClasses(), StorageProtection(),
-            PodTopologyLabels(), PodStatusRules(),
+            PodTopologyLabels(), PodConfinement(), PodStatusRules(),
         ]
         chain.validators = [
             PodStatusRules(), NodeRestriction(), LimitRanger(), SecretReferences(), PodSecurity(),

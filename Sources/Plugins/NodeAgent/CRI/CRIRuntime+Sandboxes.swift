@@ -18,6 +18,7 @@ extension CRIRuntime {
                 do throws(RuntimeError) {
                     try await host.blocking("CreatePodSandboxError") { [network] in
                         try network.disableUnusedIPv6(of: .ofSandbox(id: id))
+                        try network.confine(.ofSandbox(id: id), of: configuration)
                         network.announce(sandbox: id)
                     }
                 } catch {

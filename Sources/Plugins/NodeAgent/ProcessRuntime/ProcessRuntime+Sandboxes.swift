@@ -150,7 +150,9 @@ extension ProcessRuntime {
         do {
             let code: Int32 = network.attach(pid, address: address)
             guard code == 0 else { throw RuntimeError("CreatePodSandboxError", errnoText(code)) }
-            try network.disableUnusedIPv6(of: .named(network.linkName(address), pid: pid))
+            let link: PodNetwork.PodLink = .named(network.linkName(address), pid: pid)
+            try network.disableUnusedIPv6(of: link)
+            try network.confine(link, of: pod)
         } catch {
             Files.remove(directory.path + "/shim.sock")
             let cause: String = (error as? RuntimeError)?.message ?? "\(error)"

@@ -11,6 +11,10 @@ int martlet_new_network(void);
 int martlet_enter_network(int other);
 void martlet_leave_network(int own);
 
+// Makes an address of 4 bytes unreachable from the caller's network namespace. Returns 0 or an
+// errno.
+int martlet_reject_ipv4(const uint8_t *address);
+
 // These act in the network namespace of process `pid`, or in the caller's for 0. They return 0 or
 // an errno.
 int martlet_set_mtu(int32_t pid, const char *name, int mtu);

@@ -243,6 +243,8 @@ struct ContainerAssembly {
         result.addedCapabilities = (capabilities?["add"]?.elements ?? []).compactMap(\.stringValue)
         result.droppedCapabilities = (capabilities?["drop"]?.elements ?? [])
             .compactMap(\.stringValue)
+        // With it, a pod could answer for its neighbours' addresses, or pass their policies.
+        if sandbox.isConfined { result.droppedCapabilities.append("NET_RAW") }
         result.isRootReadOnly = own?["readOnlyRootFilesystem"]?.boolValue ?? false
     }
 }

@@ -15,18 +15,7 @@ extension PodNetwork {
     /// Call this before the pod's containers start. Blocking.
     package func disableUnusedIPv6(of pod: PodLink) throws {
         guard isIsolated, node.cni == nil, ipv6Range == nil else { return }
-        let link: String
-        let namespace: String
-        switch pod {
-        case .named(let name, let pid): (link, namespace) = (name, Self.namespace(of: pid))
-        case .ofSandbox(let id):
-            // Without a record, the runtime has put the pod on a network of its own.
-            guard let found = Attachments(bridge: bridge).sandbox(id), let path = found.namespace
-            else { return }
-            (link, namespace) = (found.link, path)
-        }
-        // Once the link is gone, the path may lead to another namespace, even the host's.
-        guard unsafe if_nametoindex(link) != 0 || errno != ENODEV else { return }
+        guard let namespace: String = namespace(of: pod) else { return }
         do {
             try Self.inNamespace(namespace) {
                 // A kernel without IPv6 lacks the setting.
@@ -38,7 +27,23 @@ extension PodNetwork {
         }
     }
 
-    /// Does the same for the pods that an earlier agent started, until the task is cancelled.
+    /// Nil if the pod's link is gone, or is not on this node's bridge.
+    func namespace(of pod: PodLink) -> String? {
+        let link: String
+        let namespace: String
+        switch pod {
+        case .named(let name, let pid): (link, namespace) = (name, Self.namespace(of: pid))
+        case .ofSandbox(let id):
+            // Without a record, the runtime has put the pod on a network of its own.
+            guard let found = Attachments(bridge: bridge).sandbox(id), let path = found.namespace
+            else { return nil }
+            (link, namespace) = (found.link, path)
+        }
+        // Once the link is gone, the path may lead to another namespace, even the host's.
+        return unsafe if_nametoindex(link) != 0 || errno != ENODEV ? namespace : nil
+    }
+
+    /// Turns IPv6 off for the pods that an earlier agent started, until the task is cancelled.
     func disableUnusedIPv6(
         of running: @Sendable () -> [(PodSandbox, PodLink)], _ kernel: KernelReconciler
     ) async {

@@ -1,0 +1,29 @@
+import Documents
+import HostState
+import Kinds
+import Objects
+import Pipeline
+import Views
+
+/// Marks a `ConfinedPod`, from which its node withholds what the Pod Security Standards leave open.
+struct PodConfinement: MutatingAdmission {
+    var addsCompleteValues: Bool { true }
+
+    func handles(_ request: AdmissionRequest) -> Bool {
+        request.creates(.pod)
+            || request.writes(.pod) && request.old?.annotation(ConfinedPod.annotation) != nil
+    }
+
+    func mutate(
+        _ request: inout AdmissionRequest, _ session: AdmissionSession
+    ) async throws(APIError) {
+        if request.creates(.pod) {
+            let namespace: Object? = try await session.settings(.namespace, name: request.namespace)
+                .first
+            guard namespace?.label(BaselineLevel.label) ?? "privileged" != "privileged" else {
+                return
+            }
+        }
+        request.object.set("true", at: "metadata", "annotations", ConfinedPod.annotation)
+    }
+}
