@@ -7,6 +7,7 @@ import unittest
 
 from cluster import MARTLET, Cluster, run, wait_for
 from images import Image, Registry, require_containerd
+from pods import IDLE, PodTools, container, mount, pod
 from test_volumes import VolumeTools
 
 
@@ -177,3 +178,30 @@ class DiskBudget(VolumeTools, unittest.TestCase):
             "get", "big/29", "--keys-only", number=3, check=False).out.strip() == "big/29")
         wait_for("the end of the alarm", lambda: not cluster.etcdctl("alarm", "list").out)
         self.assertEqual(cluster.pid("replica-3"), process)
+
+
+@unittest.skipUnless(os.geteuid() == 0, "needs root to mount small file systems")
+class FullToTheLastByte(PodTools, unittest.TestCase):
+    def test_scratch_data_gives_way_although_containerd_cannot_write(self):
+        require_containerd()
+        self.cluster = cluster = Cluster(replicas=1, flags=[
+            "--runtime=containerd", "--kubelet-arg=housekeeping-interval=3s",
+            "--kubelet-arg=eviction-pressure-transition-period=0s"])
+        run(["mount", "-t", "tmpfs", "-o", "size=400m", "tmpfs", cluster.scratch])
+        self.addCleanup(os.rmdir, cluster.scratch)
+        self.addCleanup(run, ["umount", "--lazy", cluster.scratch])
+        self.addCleanup(cluster.close)
+        cluster.up()
+        self.create(pod("bystander", container(IDLE)))
+        self.ready("bystander")
+        for name, script in [("ends", "cat /dev/zero >/tmp/f"),
+                             ("stays", "cat /dev/zero >/v/f; " + IDLE)]:
+            wait_for("the pod", lambda: self.create(pod(
+                name, container(script, volumeMounts=[mount("v", "/v")]),
+                volumes=[{"name": "v", "emptyDir": {}}])) is None, 60)
+            wait_for("a full disk", lambda: free(cluster.scratch) < 1 << 20, 60, every=0.02)
+            wait_for("room", lambda: free(cluster.scratch) > 200 << 20, 90)
+            self.assertEqual(self.finished(name)["phase"], "Failed")
+            wait_for("relief", lambda: "disk-pressure" not in str(
+                cluster.get_json("node", "node-1")["spec"]), 60)
+        self.assertEqual(self.status("bystander")["phase"], "Running")

@@ -59,6 +59,9 @@ public protocol ContainerRuntime: StreamingRuntime {
     func process(of container: RuntimeContainer) async -> ContainerProcess?
     /// What the containers of at least these sandboxes have written outside volumes, by their ids.
     func writableLayers(sandboxes: [String]) async -> [String: DiskUsage]
+    /// On a full disk a runtime can neither record that a container has ended, nor remove it. This
+    /// deletes what such containers have written outside volumes, and returns their ids.
+    func emptyEndedLayers() async -> Set<String>
 
     /// Tells of every container that ends and every sandbox that is lost, from now on.
     func setEventHandler(_ handler: @escaping @Sendable (RuntimeEvent) -> Void)
@@ -212,4 +215,8 @@ public struct ExecResult: Sendable, Hashable {
         self.output = output
         self.hasTimedOut = hasTimedOut
     }
+}
+
+extension ContainerRuntime {
+    public func emptyEndedLayers() async -> Set<String> { [] }
 }

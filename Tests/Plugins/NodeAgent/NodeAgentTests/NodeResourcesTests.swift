@@ -41,6 +41,18 @@ import Views
         #expect(monitor.conditions == ["DiskPressure"])
     }
 
+    @Test func scratchDataGivesWayBeforeTheStoreRaisesItsAlarm() throws {
+        var node = NodeUsage(name: "n", time: wall)
+        node.fileSystem.bytes = Supply(capacity: 2 << 30, available: 300 << 20)
+        var monitor = PressureMonitor(NodeSettings())
+        #expect(monitor.observe(node, now: at(0)) == nil)
+        node.storeReserve = 320 << 20
+        #expect(monitor.observe(node, now: at(1))?.signal == .nodeBytes)
+        monitor = PressureMonitor(
+            try NodeSettings(arguments: ["eviction-hard=nodefs.available<1Mi"]))
+        #expect(monitor.observe(node, now: at(2)) == nil)
+    }
+
     @Test func theDisksBudgetGetsTheHardAndSoftThresholds() throws {
         #expect(
             NodeSettings().disks(directory: "/n", imageDirectory: "/n") == .init(directory: "/n"))

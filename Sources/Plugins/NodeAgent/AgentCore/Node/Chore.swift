@@ -18,6 +18,9 @@ package enum Chore: Sendable {
     case removeImage(id: String)
     /// `podsMeasured`. Without disks, it leaves out the pods in which nothing runs.
     case measurePods([Object], withDisks: Bool)
+    /// `scratchFreed`. The disk is full, so the runtime cannot stop or remove anything. This frees
+    /// the layers of ended containers, and the emptyDirs of these pods once nothing runs in them.
+    case freeScratch(ending: [Object])
     /// `storageMeasured`.
     case measureStorage([Object])
     /// Asks for a token of this pod, and drops it. Only a success is answered, by `tokenIssued`.
@@ -31,6 +34,7 @@ package enum NodeReport: Sendable {
     case pulled(ticket: Int, Result<RuntimeImage, PullFailure>)
     case inventory(RuntimeInventory)
     case containersRemoved
+    case scratchFreed
     case imageRemoved(failure: String?)
     /// Comes unasked, once in each housekeeping interval.
     case measured(NodeReading)
@@ -65,6 +69,7 @@ extension NodeCore {
         case .imageRemoved(let failure): imageRemoved(failure: failure)
         case .measured(let reading): measured(reading)
         case .podsMeasured(let usage): evictForPressure(usage)
+        case .scratchFreed: pressure.isFreeingScratch = false
         case .storageMeasured(let usages): enforceStorageLimits(usages)
         case .tokenIssued(let time): tokenIssued(at: time)
         }

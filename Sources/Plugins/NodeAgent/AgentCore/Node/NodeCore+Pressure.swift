@@ -18,6 +18,7 @@ struct Pressure: Sendable {
     /// As last measured.
     var imageDisk: Supply = Supply()
     var isMeasuringStorage: Bool = false
+    var isFreeingScratch: Bool = false
     var areVolumesShort: Bool = false
 }
 
@@ -34,6 +35,10 @@ extension NodeCore {
             let limited: [Object] = activePods.filter(Eviction.hasStorageLimit)
             pressure.isMeasuringStorage = !limited.isEmpty
             if !limited.isEmpty { effects.append(.chore(.measureStorage(limited))) }
+        }
+        if reading.node.hasFullDisk, !exchange(&pressure.isFreeingScratch, with: true) {
+            let ending: [Object] = activePods.filter { pods[$0.uid]?.lifecycle.isEnding == true }
+            effects.append(.chore(.freeScratch(ending: ending)))
         }
         judge(reading)
     }

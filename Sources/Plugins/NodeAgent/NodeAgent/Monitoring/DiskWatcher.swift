@@ -67,6 +67,11 @@ struct DiskWatcher {
             clamping: try host.freeBytesForNode(at: disks.directory))
         reading.node.imageFileSystem.bytes.available = Int64(
             clamping: try host.freeBytesForNode(at: disks.imageDirectory))
+        let budget: DiskBudget = try host.budget(at: disks.directory, nodes: [disks])
+        if budget.holdsReplica {
+            let reserve: UInt64 = SpaceLimits(totalBytes: budget.space.totalBytes).reserve
+            reading.node.storeReserve = Int64(clamping: reserve + reserve / 4)
+        }
         reading.holdsImages = try HostDisks.isShared(disks.directory, disks.imageDirectory)
         guard try Files.isPresent(disks.volumeDirectory) else { return reading }
         var volumes: DiskBudget = try host.budget(at: disks.volumeDirectory, nodes: [disks])

@@ -110,6 +110,20 @@ public struct ImageStore: Sendable {
         _ = try await ctr(["unmount", "--rm"] + snapshotterOption + [path])
     }
 
+    /// The folder with what a container of the private containerd has written. It asks for no write.
+    package func writableLayer(of id: String, in files: ContainerdFiles) async throws -> String? {
+        guard let snapshotter else { return nil }
+        let output: Bytes = try await ctr(snapshotterOption + ["mounts", "/", id], of: "snapshots")
+        let command = String(decoding: output, as: UTF8.self)
+        let folder: String =
+            "\(files.root)/data/io.containerd.snapshotter.v1.\(snapshotter)/snapshots/"
+        let isOverlay: Bool = snapshotter == "overlayfs"
+        guard let start = command.firstRange(of: (isOverlay ? "upperdir=" : "-t bind ") + folder),
+            let number = UInt64(command[start.upperBound...].prefix(while: \.isNumber))
+        else { return nil }
+        return "\(folder)\(number)" + (isOverlay ? "/fs" : "")
+    }
+
     private var snapshotterOption: [String] { snapshotter.map { ["--snapshotter", $0] } ?? [] }
 
     /// From 2.0 on, only this mode of `ctr` keeps the labels.

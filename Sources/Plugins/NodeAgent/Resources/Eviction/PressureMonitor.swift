@@ -86,7 +86,13 @@ public struct PressureMonitor: Sendable {
                     signal: signal, isHard: isHard, threshold: threshold.value(for: supply),
                     available: supply.available)
             }
-            let hard: Shortage? = shortage(settings.hardThresholds[signal], isHard: true)
+            var limit: Threshold? = settings.hardThresholds[signal]
+            // On a small disk, the default would let scratch data stop the store.
+            if signal == .nodeBytes, limit == .diskBytes {
+                limit = Threshold(
+                    amount: max(Threshold.diskBytes.value(for: supply), node.storeReserve))
+            }
+            let hard: Shortage? = shortage(limit, isHard: true)
             let soft: Shortage? = shortage(settings.softThresholds[signal], isHard: false)
             let since: MonotonicTime = softSince[signal] ?? now
             softSince[signal] = soft == nil ? nil : since

@@ -151,6 +151,18 @@ public struct NodeUsage: Sendable {
     public var interfaces: [InterfaceUsage] = []
     var diskTraffic: [DiskTraffic] = []
     public var pods: [PodUsage] = []
+    /// The free bytes below which a replica on `fileSystem` is about to raise its alarm; 0 without
+    /// a replica.
+    public var storeReserve: Int64 = 0
+
+    /// Whether the runtime may be unable to write its own records.
+    public var hasFullDisk: Bool {
+        func isBelow(_ supply: Supply, _ least: Int64) -> Bool {
+            supply.available < min(least, supply.capacity / 100)
+        }
+        let disks: [FileSystemUsage] = [fileSystem, imageFileSystem]
+        return disks.contains { isBelow($0.bytes, 16 << 20) || isBelow($0.inodes, 100) }
+    }
 
     public init(name: String, time: WallTime) {
         self.name = name

@@ -58,6 +58,7 @@ extension SimulatedAgent {
             return .imageRemoved(failure: nil)
         case .measurePods(let pods, let withDisks):
             return .podsMeasured(usage(of: pods.filter { withDisks || runs($0.uid) }, machine))
+        case .freeScratch: return .scratchFreed
         case .measureStorage(let pods): return .storageMeasured(usage(of: pods, machine).pods)
         case .sampleToken: return machine.serverTime().map { .tokenIssued(at: $0) }
         }
