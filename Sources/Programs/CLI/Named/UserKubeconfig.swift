@@ -25,7 +25,7 @@ enum UserKubeconfig {
     }
 
     /// Changes a file under kubectl's lock, or creates it. A link stays a link, and the file keeps
-    /// its owner. A file that is read-only, or that would lose more than comments, is left alone.
+    /// its owner and its comments. A file that is read-only or cannot be read is left alone.
     static func edit(_ path: String, _ change: (inout KubeconfigEntries) throws -> Void) throws {
         do {
             try Files.makeDirectories(Files.folder(of: path))
@@ -37,13 +37,14 @@ enum UserKubeconfig {
             try lock(path + ".lock")
             defer { unsafe unlink(path + ".lock") }
             let isPresent: Bool = try Files.isPresent(target)
-            let old: JSON = isPresent ? try ConfigDocument.parse(try Files.load(target)) : .null
+            let text: Bytes = isPresent ? try Files.load(target) : []
+            let old: JSON = isPresent ? try ConfigDocument.parse(text) : .null
             guard var entries = KubeconfigEntries(old) else {
                 throw HostError("it is not a kubeconfig")
             }
             try change(&entries)
             guard entries.json != old else { return }
-            try replace(target, with: YAML.bytes(entries.json))
+            try replace(target, with: CommentedYAML.rewrite(text, from: old, to: entries.json))
         } catch {
             throw HostError("\(path) is left as it is: \(error)")
         }
