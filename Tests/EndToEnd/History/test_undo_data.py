@@ -198,7 +198,7 @@ class Warnings(Tools, unittest.TestCase):
                     self.get(f"-n {home} pvc/data")["spec"]["volumeName"])
 
         # The second Secret has no telling name, and is deleted after the claim.
-        for home, key, deletions in [("again", "PASSWORD", ["secret/login deploy/db pvc/data"]),
+        for home, key, deletions in [("again", "DB_PASSWORD", ["secret/login deploy/db pvc/data"]),
                                      ("anew", "A", ["deploy/db", "pvc/data", "secret/login"])]:
             then, first = install(home, key, "first-word"), state(home)
             for names in deletions:
@@ -210,9 +210,24 @@ class Warnings(Tools, unittest.TestCase):
                 self.assertIn("credentials of an earlier installation", refusal)
                 self.assertEqual(state(home), second)
             [offer] = re.findall(r"`\S*martlet (.*)`", refusal)
-            self.martlet(offer + " -y")
+            self.assertNotIn("will refuse", self.martlet(offer + " -y").out)
             self.kubectl(f"-n {home} rollout status deploy/db")
             self.assertEqual(state(home), first)
+
+    def test_an_earlier_password_does_not_reach_a_claim_of_another_name(self):
+        def install(password, claim):
+            login = manifest("Secret", "login", "renamed", stringData={"PASSWORD": password})
+            self.deploy("renamed", login, database("renamed", claim))
+            return self.get("-n renamed secret/login")["data"]
+
+        first = install("first-word", "data-a")
+        self.kubectl("-n renamed delete secret/login deploy/db")
+        install("second-word", "data-b")
+        refusal = self.martlet("undo -n renamed secret/login -y", check=False).err
+        self.assertIn("credentials of an earlier installation", refusal)
+        self.martlet(re.search(r"`\S*martlet (.*)`", refusal)[1] + " -y")
+        self.assertEqual(self.get("-n renamed secret/login")["data"], first)
+        self.assertIn("data-a", str(self.get("-n renamed deploy/db")["spec"]))
 
     def test_an_earlier_password_does_not_reach_an_operators_new_volume(self):
         def install(password):

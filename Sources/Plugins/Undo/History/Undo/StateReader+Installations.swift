@@ -25,19 +25,54 @@ extension StateReader {
         }
         // A member that was rebuilt beside the others has copied their data.
         for (claim, birth) in newer where !continued.contains(claim.stem) {
-            guard let end: Ending = try await deletion(of: claim, createdBy: base),
-                let volume: ObjectName = end.request.before?.namedVolume,
-                try await object(claim, at: past.newest)?.namedVolume != volume,
-                try await wasMadeAnew(claim, after: base, lastAt: birth)
-            else { continue }
+            let users: [Object] = survey.users(ofClaim: claim.name)
+            var end: Ending? = try await namesake(of: claim, born: birth, at: base)
+            if end == nil {
+                end = try await secret(
+                    of: password, endedBefore: claim, born: birth, users, outcome, at: base)
+            }
+            guard let end else { continue }
             let command: String = try await commandForEarlierInstallation(
-                of: password, survey.users(ofClaim: claim.name), atMost: min(base, end.intact))
+                of: password, users, atMost: min(base, end.intact))
             throw .refusal(
                 "\(request.wording.place(password.name)) would get the credentials of an earlier "
-                    + "installation, but \(claim) was created again and the new one has been in "
+                    + "installation, but \(claim) belongs to a later one and has been in "
                     + "use; nothing was changed; `\(command)` brings back the whole earlier "
                     + "installation, and deletes the newer claim")
         }
+    }
+
+    /// The deletion of the earlier claim of this name, if the present one has other data.
+    private func namesake(of claim: ObjectName, born birth: Int64, at base: Int64)
+        async throws(APIError) -> Ending?
+    {
+        guard let end: Ending = try await deletion(of: claim, createdBy: base),
+            let volume: ObjectName = end.request.before?.namedVolume,
+            try await object(claim, at: past.newest)?.namedVolume != volume,
+            try await wasMadeAnew(claim, after: base, lastAt: birth)
+        else { return nil }
+        return end
+    }
+
+    /// The deletion of the Secret, if the claim came after it and has taken the place of one with
+    /// another name, in a workload that the undo leaves as it is.
+    private func secret(
+        of password: DataMismatch, endedBefore claim: ObjectName, born birth: Int64,
+        _ users: [Object], _ outcome: Outcome, at base: Int64
+    ) async throws(APIError) -> Ending? {
+        guard password.name.kind == .secret,
+            let end: Ending = try await deletion(of: password.name, createdBy: base),
+            end.intact < birth, let present: Object = try await object(claim, at: past.newest),
+            try await wasMadeAnew(claim, after: base, lastAt: birth)
+        else { return nil }
+        for name in users.map(ObjectName.init) where outcome.write(to: name) == nil {
+            var earlier: Object? = try await object(name, at: base)
+            if earlier == nil {
+                earlier = try await deletion(of: name, createdBy: base)?.request.before
+            }
+            if let earlier, DataSurvey.mounts(earlier, claimsOtherThan: present) { return end }
+        }
+        return nil
     }
 
     /// The deletion of the last object of this name that was created up to the revision.

@@ -43,8 +43,11 @@ extension DataSurvey {
                 + readers.flatMap(\.references).filter { $0.source == name && $0.key == key }
                 .map(\.variable)
             let data = readers.flatMap(\.mounts).filter(holdsData)
+            let isElsewhere: Bool =
+                Self.namesDatabase(names + [name.name], present)
+                && !returnsWithData(readers.flatMap(\.mounts))
             guard isAny || Self.isPassword(named: names, present, earlier),
-                !data.isEmpty || !held.isEmpty || Self.namesDatabase(names + [name.name], present)
+                !data.isEmpty || !held.isEmpty || isElsewhere
             else { return false }
             mounts += data
             return true
@@ -76,7 +79,8 @@ extension DataSurvey {
                 return false
             }
             return Self.isPassword(named: [name], present, earlier)
-                && (!data.isEmpty || Self.namesDatabase([name], present))
+                && (!data.isEmpty
+                    || Self.namesDatabase([name], present) && !returnsWithData(workload.mounts))
         }
         guard !names.isEmpty else { return [] }
         return [

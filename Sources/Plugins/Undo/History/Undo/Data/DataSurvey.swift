@@ -23,6 +23,8 @@ package struct DataSurvey: Sendable {
     package var workloads: [Object] = []
     /// The claims whose data stays as it is; nil if the user may not list them.
     package var claims: [Object]? = []
+    /// The claims that get their earlier volumes, which `claims` lacks.
+    package var replacedClaims: [Object] = []
     /// The Jobs that were created after the point to which the undo returns, even if deleted since.
     package var newerJobs: [Object] = []
     package var olderJobs: [Object] = []
@@ -44,7 +46,24 @@ package struct DataSurvey: Sendable {
 
     /// The bound claims behind these mounts.
     func claimNames(_ mounts: [Workload.Mount]) -> [String] {
-        (claims ?? []).filter { $0.namedVolume != nil }.map(\.name).filter { name in
+        Self.names(of: claims ?? [], behind: mounts)
+    }
+
+    /// Whether one of these mounts gets its earlier data too.
+    func returnsWithData(_ mounts: [Workload.Mount]) -> Bool {
+        !Self.names(of: replacedClaims, behind: mounts).isEmpty
+    }
+
+    /// Whether the workload had its data on other claims than this one.
+    package static func mounts(_ workload: Object, claimsOtherThan claim: Object) -> Bool {
+        let mounts: [Workload.Mount] = Workload(workload).mounts.filter {
+            if case .folder = $0.source { false } else { true }
+        }
+        return !mounts.isEmpty && names(of: [claim], behind: mounts).isEmpty
+    }
+
+    private static func names(of claims: [Object], behind mounts: [Workload.Mount]) -> [String] {
+        claims.filter { $0.namedVolume != nil }.map(\.name).filter { name in
             mounts.contains {
                 guard case .members(let prefix) = $0.source else {
                     return $0.source == .claim(name)

@@ -118,6 +118,10 @@ final class DataWarnings {
         survey.claims = try await list(.persistentVolumeClaim, in: namespace)?.filter {
             if case .replace? = outcome.write(to: ObjectName($0)) { false } else { true }
         }
+        for case .replace(_, let claim) in outcome.writes
+        where claim.kind == .persistentVolumeClaim && claim.namespace == namespace {
+            survey.replacedClaims.append(claim)
+        }
         for case .create(let claim) in outcome.writes
         where claim.kind == .persistentVolumeClaim && claim.namespace == namespace {
             survey.claims?.append(claim)
