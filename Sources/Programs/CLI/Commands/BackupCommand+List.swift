@@ -12,7 +12,8 @@ extension BackupCommand {
     struct List: ReportingCommand, ChoosesCluster {
         static let configuration = CommandConfiguration(
             commandName: "list",
-            abstract: "List the backups and scheduled snapshots of all servers.")
+            abstract: "List the backups and scheduled snapshots of all servers.",
+            discussion: "Without the store it lists only this host's files, and exits with 3.")
 
         @Argument(
             help: "List this repository instead, which needs no cluster.", completion: .file())
@@ -44,7 +45,6 @@ extension BackupCommand {
             } catch {
                 let note = "the store does not answer, so these are only this host's files"
                 warnings.append(note)
-                if output.isText { say("note: \(note)") }
                 say("warning: \(await place.reason(for: error))", to: 2)
             }
             return Set(try BackupListing.all(place.directory.load(), published: published))
@@ -65,6 +65,7 @@ extension BackupCommand {
             ]
             output.print(
                 rows: [heads] + rows, items: entries.map(Self.json), warnings: warnings)
+            if let first: String = warnings.first { throw HostError(first, kind: .incomplete) }
         }
 
         private static func json(_ entry: BackupListing.Entry) -> JSON {

@@ -1,4 +1,5 @@
 import ArgumentParser
+import Host
 import HostFiles
 import Inspection
 import Maintenance
@@ -10,7 +11,8 @@ struct SupportBundleCommand: ReportingCommand {
         commandName: "support-bundle", abstract: "Collect logs and state for a bug report.",
         discussion: """
             FILE is a gzipped tar archive. It has names and addresses, but no keys, tokens, \
-            Secrets, ConfigMaps, pod specs or pod logs. The cluster need not be running.
+            Secrets, ConfigMaps, pod specs or pod logs. Without a running cluster it has \
+            only this host's files, and the exit code is 3.
             """)
 
     @Argument(help: "Output file; - for standard output.", completion: .file()) var file: String
@@ -22,16 +24,18 @@ struct SupportBundleCommand: ReportingCommand {
         var bundle = try SupportBundle(place.directory.load())
         let certificates: String? = try? CertificateCommand.List.text(place.directory)
         bundle.add("certificates.txt", (certificates ?? "pki cannot be read") + "\n")
+        var omission: String?
         do {
             let store: RemoteStore = try await place.impatientStore()
             try await bundle.addState(try await store.status(), reading: store.rangeOrCopy)
         } catch {
             let reason: String = await place.reason(for: error)
             bundle.add("errors.txt", reason + "\n")
-            print("note: the cluster's state is left out: \(reason)")
+            omission = "the cluster's state is left out: \(reason)"
         }
         try bundle.save(to: output.file)
         try output.deliver()
         print("saved \(output.isStream ? "to " : "")\(output)")
+        if let omission { throw HostError(omission, kind: .incomplete) }
     }
 }

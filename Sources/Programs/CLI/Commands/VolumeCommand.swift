@@ -73,7 +73,8 @@ struct VolumeCommand: ParsableCommand {
             discussion: """
                 SIZE is what the volume takes on its disk. A volume is Stranded if its node was \
                 removed, and Lost if its directory is gone. A directory that no volume uses is \
-                Unclaimed. Notes on standard error say why a claim is not backed up.
+                Unclaimed. Notes on standard error say why a claim is not backed up. Exits with 3 \
+                if a node does not answer.
                 """)
 
         @OptionGroup var place: ClusterFlags
@@ -109,6 +110,8 @@ struct VolumeCommand: ParsableCommand {
                 say("note: \(ChangeText.printable(note))", to: 2)
             }
             for warning in warnings { say("warning: \(ChangeText.printable(warning))", to: 2) }
+            guard !warnings.isEmpty else { return }
+            throw HostError("the list lacks what those nodes hold", kind: .incomplete)
         }
     }
 }
