@@ -370,6 +370,24 @@ class HostTests(unittest.TestCase):
         self.assertIn(remark, third.output)
         self.assertIn(remark, third.run("martlet", "backup", "save", "last", "--with-volumes").out)
 
+    def test_a_host_that_was_removed_since_stays_locked_out(self):
+        self.lan.add("a2").join("agent", self.s1).ready()
+        self.s1.run("martlet", "backup", "save", "old.backup")
+        # It does not learn of its removal, as a stolen host would not want to.
+        self.a1.stop()
+        self.assertEqual(self.s1.run("martlet", "node", "remove", "a1").code, 0)
+        self.s1.run("martlet", "backup", "save", "new.backup")
+        self.s1.stop()
+        for words in "backup list", "support-bundle bundle.tgz":
+            self.assertEqual(self.s1.run("martlet", *words.split(), check=False).code, 3)
+        self.s1.data.rename(self.s1.home / "old")
+        self.s1.start("server", "--cluster-init", "--restore", "old.backup").ready()
+        self.assertIn("these hosts are admitted again: a2\n", self.s1.output)
+        self.assertIn("stay locked out: a1\n", self.s1.output)
+        self.a1.start("agent")
+        wait_for("the refusal", lambda: "was removed from the cluster" in self.a1.output)
+        self.s1.ready_pod("a2")
+
     def test_a_restored_cluster_takes_the_backup_and_not_the_trash(self):
         self.write()
         self.s1.run("martlet", "backup", "save", "file", "--with-volumes")

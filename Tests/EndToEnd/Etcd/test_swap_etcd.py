@@ -301,21 +301,44 @@ class SwapEtcd(unittest.TestCase):
             shutil.rmtree(etcd.path(f"m{index}"))
         swap(etcd)
         etcd.wait()
-        for _ in range(5):
-            etcd.etcdctl("put", "key", "bad")
-        old = contents(etcd)[0]
-        for index, process in enumerate(etcd.processes[:2]):
+        # The third member is left from the old cluster, and then from the first restore.
+        for _ in range(2):
+            for _ in range(5):
+                etcd.etcdctl("put", "key", "bad")
+            old = contents(etcd)[0]
+            self.restore_members(etcd, 0, 1)
+            wait_for("a quorum", lambda: etcd.etcdctl("get", "key", check=False, **first).code == 0)
+            found = json.loads(etcd.etcdctl("get", "key", "-w", "json", **first).out)
+            self.assertEqual([pair["value"] for pair in found["kvs"]], ["c2F2ZWQ="])
+            self.assertNotEqual(found["header"]["cluster_id"], old)
+            self.restore_members(etcd, 2)
+            etcd.wait()
+
+    def restore_members(self, etcd, *indexes):
+        for index in indexes:
+            process = etcd.processes[index]
             process.terminate()
             process.wait(timeout=60)
             shutil.rmtree(etcd.path(f"m{index}"))
             flags = [part for name in ("name", "data-dir", "initial-cluster")
                      for part in process.args[process.args.index(f"--{name}"):][:2]]
             run([MARTLET, "store", "snapshot", "restore", etcd.path("saved.db"), *flags])
-        swap(etcd, 0, 1)
-        wait_for("a quorum", lambda: etcd.etcdctl("get", "key", check=False, **first).code == 0)
-        found = json.loads(etcd.etcdctl("get", "key", "-w", "json", **first).out)
-        self.assertEqual([pair["value"] for pair in found["kvs"]], ["c2F2ZWQ="])
-        self.assertNotEqual(found["header"]["cluster_id"], old)
+        swap(etcd, *indexes)
+
+    def test_restored_members_commit_a_token_secret(self):
+        etcd = Etcd()
+        self.addCleanup(etcd.close)
+        etcd.start()
+        for words in "put key saved", "user add root:pw", "user grant-role root root", "auth enable":
+            etcd.etcdctl(*words.split())
+        login = "--user=root:pw"
+        etcd.etcdctl(login, "get", "key", endpoints=etcd.endpoints[0])
+        etcd.etcdctl(login, "snapshot", "save", etcd.path("saved.db"), endpoints=etcd.endpoints[0])
+        self.restore_members(etcd, 0, 1, 2)
+        for endpoint in etcd.endpoints:
+            wait_for("a login", lambda at=endpoint: "saved" in etcd.etcdctl(
+                login, "get", "key", endpoints=at).out)
+        self.assertIn("user name is empty", etcd.etcdctl("get", "key", check=False).err)
 
     def test_a_snapshot_of_etcd_is_restored_for_one_member(self):
         etcd = Etcd(members=1)
@@ -332,4 +355,5 @@ class SwapEtcd(unittest.TestCase):
              "--initial-advertise-peer-urls", peer])
         swap(etcd)
         etcd.wait()
-        self.assertEqual(contents(etcd), (before[0], before[1] + 1_000_000_000, *before[2:]))
+        self.assertEqual(contents(etcd)[1:], (before[1] + 1_000_000_000, *before[2:]))
+        self.assertNotEqual(contents(etcd)[0], before[0])

@@ -151,6 +151,20 @@ class BadArchiveTests(unittest.TestCase):
         self.assertIn("holds no snapshot to begin with", done.err)
         self.assertIn(snapshot, done.err)
 
+    def test_a_restore_that_falls_short_says_so(self):
+        folder, _ = self.spoilt(lambda _: None)
+        late = ["--to-time", "2100-01-01T00:00:00Z"]
+        damaged = f"{folder}/21000101T000000Z-revision-999999.snapshot"
+        for flags, words in (late, "the archive ends at"), ([], damaged + " cannot be used"):
+            done, _ = self.restore(folder, *flags)
+            self.assertEqual(done.code, 3, done)
+            self.assertIn(words, done.err)
+            done = run([MARTLET, "up", "--data-dir", folder + "-up", "--restore", folder, *flags],
+                       check=False)
+            self.assertEqual(done.code, 1, done)
+            self.assertIn(words, done.err)
+            shutil.copy("/etc/passwd", damaged)
+
     def test_a_folder_that_is_not_there(self):
         for flags in ([], ["--to-revision", "5"]):
             done, _ = self.restore(self.cluster.scratch + "/nowhere", *flags)

@@ -146,7 +146,9 @@ class ClockTests(unittest.TestCase):
         for path in snapshots:
             if path != first:
                 os.remove(path)
-        done = run([MARTLET, "store", "snapshot", "restore", folder, "--data-dir", target, "--to-time", str(int(time.time()) + 60)])
+        done = run([MARTLET, "store", "snapshot", "restore", folder, "--data-dir", target, "--to-time", str(int(time.time()) + 60)], check=False)
+        self.assertEqual(done.code, 3, done)
+        self.assertIn("the archive ends at", done.err)
         self.assertIn("note: the leader's clock was set back at entry ", done.out)
         found = run([DUMP, target + "/replica-1", "get", "/second"])
         self.assertEqual(found.out.splitlines()[-1], "2")

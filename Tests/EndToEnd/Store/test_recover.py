@@ -201,6 +201,14 @@ class RecoverTests(unittest.TestCase):
         self.assertIn(f"note: log file {log} is damaged at byte ", done.out)
         self.serves(cluster)
 
+    def test_damage_that_costs_entries_makes_the_recovery_partial(self):
+        cluster = self.copy(2)
+        flip(cluster.directory + "/replica-2/log/0000000000000001.wal", 10_000)
+        os.remove(cluster.directory + "/replica-2/keyspace/data.mdb")
+        done = self.recover(cluster, "--force-new-cluster")
+        self.assertEqual(done.code, 3, done)
+        self.assertIn("the recovery is partial", done.err)
+
 
 class SnapshotFileTests(unittest.TestCase):
     @classmethod

@@ -4,6 +4,8 @@ package import Basics
 package enum HostKeys {
     package static let backupsPrefix: Bytes = Bytes("/martlet/backups/".utf8)
     package static let namePrefix: Bytes = Bytes("/martlet/hosts/".utf8)
+    /// The id of each removed host follows it.
+    package static let revokedPrefix: Bytes = Bytes("/martlet/revoked-hosts/".utf8)
     package static let tokensPrefix: Bytes = Bytes("/martlet/tokens/".utf8)
 
     /// The key at which a server lists its backups.

@@ -13,7 +13,6 @@ import Views
 
 /// Records which host holds each node name and pod range.
 package struct HostRegistry: Sendable {
-    static let revokedPrefix: Bytes = Bytes("/martlet/revoked-hosts/".utf8)
     private static let witnessPrefix: Bytes = Bytes("/martlet/witnesses/".utf8)
     private static let rangePrefix: Bytes = Bytes("/martlet/pod-ranges/".utf8)
     static let system: WriteOptions = .server("martlet-join", fieldManager: "martlet-join")
@@ -32,7 +31,7 @@ package struct HostRegistry: Sendable {
     /// Creates the host's Node if it is missing, and returns its pod range. A witness has neither,
     /// and is given the cluster's range.
     func register(_ host: HostIdentity) async throws -> (range: IPNetwork, isNew: Bool) {
-        guard try await store.record(Self.revokedPrefix + host.id.utf8) == nil else {
+        guard try await store.record(HostKeys.revokedPrefix + host.id.utf8) == nil else {
             throw rejection(
                 410, "\(host.name) was removed from the cluster; \(host.rejoinAdvice)")
         }
@@ -219,7 +218,7 @@ package struct HostRegistry: Sendable {
     }
 
     private func revocation(_ holder: KeyValue) -> CommitRequest.Mutation {
-        .put(key: Self.revokedPrefix + holder.value, value: [], lease: 0)
+        .put(key: HostKeys.revokedPrefix + holder.value, value: [], lease: 0)
     }
 
     private func nodeKey(_ name: String) -> Bytes {

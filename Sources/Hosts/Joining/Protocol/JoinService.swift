@@ -51,7 +51,7 @@ public final class JoinService: Sendable {
             pipeline: pipeline, clusterRange: cluster.clusterCIDR, ipv6Range: cluster.ipv6?.cluster)
         clones = CloneGuard(hosts: hosts, tunnels: tunnels, log: log)
         tokens = TokenRegistry(store: pipeline.cache.store)
-        noteRevoked(try await store.records(under: HostRegistry.revokedPrefix))
+        noteRevoked(try await store.records(under: HostKeys.revokedPrefix))
     }
 
     public func isRevoked(_ peer: PeerIdentity) -> Bool {
@@ -60,7 +60,7 @@ public final class JoinService: Sendable {
 
     /// Lists this server and follows removals, until the task is cancelled.
     public func run() async {
-        async let following: Void = store.follow(HostRegistry.revokedPrefix) {
+        async let following: Void = store.follow(HostKeys.revokedPrefix) {
             self.noteRevoked($0)
         }
         let servers = ServerList(store)
@@ -268,7 +268,7 @@ public final class JoinService: Sendable {
 
     private func noteRevoked(_ records: [KeyValue]) {
         let groups: [String] = records.map { record in
-            let id: ArraySlice<UInt8> = record.key.dropFirst(HostRegistry.revokedPrefix.count)
+            let id: ArraySlice<UInt8> = record.key.dropFirst(HostKeys.revokedPrefix.count)
             return HostCredentials.groupPrefix + String(decoding: id, as: UTF8.self)
         }
         revokedGroups.withLock { $0 = Set(groups) }

@@ -9,6 +9,8 @@ package struct BackupReport: Sendable {
     package let header: BackupFile.Header
     /// Nil in a backup of release 0.3.
     package let contents: BackupContents?
+    /// Whether it was saved from stopped replicas whose logs are damaged.
+    package var mayLackWrites: Bool = false
 
     package init(header: BackupFile.Header, contents: BackupContents?) {
         self.header = header

@@ -113,6 +113,11 @@ struct BackupCommand: ParsableCommand {
             }
             let saved: String = output.isStream ? "the backup" : file
             if let copySource { throw HostError.possiblyBehind(saved, from: copySource) }
+            guard !report.mayLackWrites else {
+                throw HostError(
+                    "\(saved) is saved, but the store's files are damaged, so it may lack acknowledged writes",
+                    kind: .incomplete)
+            }
             guard !report.isComplete else { return }
             let examples: [String] = report.contents?.summary.examples ?? []
             throw HostError(

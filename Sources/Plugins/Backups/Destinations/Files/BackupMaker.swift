@@ -207,11 +207,13 @@ package struct BackupMaker: Sendable {
             locks.append(lock)
         }
         var best: Recovery.Recovered?
+        var damaged: Int = 0
         for (index, replica) in replicas.enumerated() {
             let folder: String = "\(scratch)/\(index)"
             try Files.makeDirectories(folder)
             let found = try Recovery(replica: replica, committedOnly: false).run(scratch: folder)
             Files.remove(folder + "/keyspace")
+            if found.isPartial { damaged += 1 }
             if best.map({
                 ($0.header.term, $0.header.index) < (found.header.term, found.header.index)
             })
@@ -225,7 +227,10 @@ package struct BackupMaker: Sendable {
             notify(
                 .note("this server is stopped, so the backup has only its own state and volumes"))
         }
-        return try save(snapshot: best.path, mode, isRunning: false, to: path)
+        var report: BackupReport = try save(snapshot: best.path, mode, isRunning: false, to: path)
+        // An acknowledged write is on a majority of the replicas.
+        report.mayLackWrites = damaged * 2 > replicas.count
+        return report
     }
 
     /// Checks every byte of a backup, which may be encrypted. Writes nothing beside it.

@@ -65,7 +65,7 @@ package struct ClusterFork {
             restore = Restore(source: saved, archives: [], goal: .snapshot)
         }
         restore.bumpRevision = 1
-        _ = try restore.prepare(scratch: scratch)
+        try restore.prepare(scratch: scratch).requireGoal()
         let keys = try Files.readTextIfPresent(staging.pkiPath + "/secrets.keys").map {
             try SecretKeys(file: $0)
         }

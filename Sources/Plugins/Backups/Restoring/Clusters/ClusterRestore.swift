@@ -166,8 +166,16 @@ package struct ClusterRestore {
         // Clients that saw revisions after the snapshot must list again instead of missing changes.
         restore.bumpRevision = BackupRank.lineRevisions
         restore.marksCompacted = true
-        let saved: SavedStore.Outcome = try SavedStore(restore).prepare(scratch: scratch)
-        let prepared: Restore.Prepared = saved.prepared
+        var store = SavedStore(restore)
+        let ownID: String? = try inherited.directory.load().joined?.identity.id
+        if host.isJoined, !request.isCopy {
+            var removed = RemovedHosts(scratch: scratch + "/later")
+            removed.search(beside: request, restoring: resolved, in: directory)
+            store.revokedHosts = removed.ids.filter { $0 != ownID }
+            lines += removed.notes.map { "note: \($0)" }
+        }
+        let saved: SavedStore.Outcome = try store.prepare(scratch: scratch)
+        let prepared: Restore.Prepared = try saved.prepared.requireGoal()
         snapshot = prepared.path
         var stored = try StoredCluster(keyspace: scratch + "/keyspace")
         if case .snapshots = resolved { isStoreOnly = !stored.isKubernetes }
@@ -177,6 +185,9 @@ package struct ClusterRestore {
                 remedy: .restoreAsLocalCluster)
         }
         try host.checkMayBecome(volumes.server, nodes: stored.nodeNames)
+        if host.isJoined, !request.isCopy {
+            lines += stored.notesOnHosts(besides: ownID).map { "note: \($0)" }
+        }
         // A copy changes the nodes of the volumes, by which the backups know them.
         let claims = stored.claims
         stored = try settleIdentity(prepared, stored, inherited, isCopy: request.isCopy)
@@ -198,6 +209,7 @@ package struct ClusterRestore {
         lines += (notes + volumes.notesOnInstants).map { "note: \($0)" }
         nodes = nodes ?? stored.localNodeCount.map { ClusterLayout.nodeNames(count: $0) }
         lines += (prepared.notes + (try stored.complete(directory))).map { "note: \($0)" }
+        if request.temporaryFolder != nil { origin = "the piped input" }
         lines.append("restored \(origin) as revision \(prepared.header.revision)")
         lines.append("note: \(saved.startNote)")
     }

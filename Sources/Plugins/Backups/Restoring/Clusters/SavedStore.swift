@@ -1,5 +1,6 @@
 package import Backup
 import Basics
+import Credentials
 package import EtcdAPI
 import Host
 import Keyspace
@@ -23,6 +24,8 @@ package struct SavedStore {
     package var checksHash: Bool = true
     /// Other members are restored from the same file, and must get the same keyspace.
     package var isOneOfSeveral: Bool = false
+    /// The ids of hosts that were removed from the cluster after it was saved.
+    var revokedHosts: Set<String> = []
 
     package init(_ restore: Restore) {
         self.restore = restore
@@ -34,8 +37,14 @@ package struct SavedStore {
     /// - Parameter scratch: a folder for what is made on the way, as for `Restore.prepare`.
     package func prepare(scratch: String) throws -> Outcome {
         var restore: Restore = restore
-        restore.revocations = {
-            try JoinTokens.ranges(in: $0).map { .deleteRange(DeleteRangeRequest($0)) }
+        restore.revocations = { [revokedHosts] keyspace in
+            let tokens: [Operation] = try JoinTokens.ranges(in: keyspace).map {
+                .deleteRange(DeleteRangeRequest($0))
+            }
+            return tokens
+                + revokedHosts.sorted().map {
+                    .put(PutRequest(key: HostKeys.revokedPrefix + $0.utf8, value: []))
+                }
         }
         var imported: EtcdDatabase.Imported?
         if isOfEtcd {

@@ -28,6 +28,9 @@ package struct StoredCluster {
     private var hasSealedSecrets: Bool = false
     /// The users of the grants that have not expired.
     private var grantees: Set<String> = []
+    /// The names of joined hosts, by id.
+    private var hosts: [String: String] = [:]
+    private var revokedHosts: Set<String> = []
     private var volumes: [LocalVolume] = []
     private(set) var isKubernetes: Bool = false
     /// The IPv4 ranges of the nodes.
@@ -91,6 +94,13 @@ package struct StoredCluster {
             _ = try inspector.values(range, revision: 0, visit).get()
         }
         try each(.prefix(ServerList.prefix)) { servers += ServerList.decode([$0]) }
+        try each(.prefix(HostKeys.namePrefix)) {
+            hosts[String(decoding: $0.value, as: UTF8.self)] = String(
+                decoding: $0.key.dropFirst(HostKeys.namePrefix.count), as: UTF8.self)
+        }
+        try each(.prefix(HostKeys.revokedPrefix)) {
+            revokedHosts.insert(RemovedHosts.id(in: $0.key))
+        }
         try each(.key(StoredSettings.key)) { settings = try? JoinCoding.decode($0.value) }
         let poolKey: Bytes = ResourceKind.configMap.key(
             namespace: AddressPool.namespace, name: AddressPool.name)
@@ -124,6 +134,20 @@ package struct StoredCluster {
                 + " because a revocation may have been lost; see `martlet access list`, and grant"
                 + " them again unless they were revoked"
         ]
+    }
+
+    /// Says which of the other hosts' certificates the restored cluster accepts.
+    func notesOnHosts(besides own: String?) -> [String] {
+        func names(areRevoked: Bool) -> String {
+            hosts.filter { $0.key != own && revokedHosts.contains($0.key) == areRevoked }.values
+                .sorted().joined(separator: ", ")
+        }
+        let (admitted, removed): (String, String) = (
+            names(areRevoked: false), names(areRevoked: true)
+        )
+        return (admitted.isEmpty ? [] : ["these hosts are admitted again: \(admitted)"])
+            + (removed.isEmpty
+                ? [] : ["these hosts were removed since, and stay locked out: \(removed)"])
     }
 
     var nodeNames: [String] { Array(runtimes.keys) }

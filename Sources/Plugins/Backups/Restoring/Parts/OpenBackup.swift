@@ -85,7 +85,7 @@ struct OpenBackupFile: OpenBackup {
         var snapshot: String = scratch + "/snapshot"
         if let time {
             snapshot = try BackupTime.restore(snapshot, header, to: time, beside: source, scratch)
-                .prepare(scratch: scratch).path
+                .prepare(scratch: scratch).requireGoal().path
         }
         return try PartObjects(part, snapshot: snapshot, keys: keys)
     }

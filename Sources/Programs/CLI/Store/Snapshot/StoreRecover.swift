@@ -12,7 +12,8 @@ struct StoreRecover: ParsableCommand {
         discussion: """
             Use this when a majority is permanently lost. Stop the cluster first. The old \
             directories are moved, not deleted. Writes that never reached the survivor are lost, \
-            even if acknowledged; a snapshot or archive may be more recent.
+            even if acknowledged; a snapshot or archive may be more recent. Exits with 3 if \
+            damage on the survivor may have cost further writes.
             """)
 
     @OptionGroup var place: ClusterFlags
@@ -51,7 +52,12 @@ struct StoreRecover: ParsableCommand {
         recovery.replicas = replicas
         recovery.committedOnly = committedOnly
         recovery.bumpRevision = bumpRevision
-        report(try recovery.run())
+        let outcome: ClusterRecovery.Outcome = try recovery.run()
+        report(outcome)
+        guard outcome.recovered.isPartial else { return }
+        throw HostError(
+            "the recovery is partial: replica-\(outcome.survivor) is damaged, so writes that it had"
+                + " acknowledged may be lost", kind: .incomplete)
     }
 
     private func report(_ outcome: ClusterRecovery.Outcome) {
@@ -59,6 +65,7 @@ struct StoreRecover: ParsableCommand {
         for note in recovered.notes { print("note: \(note)") }
         print("from \(recovered.base) and the log of replica-\(survivor):")
         print("  \(recovered.committed) entries that it knew to be committed: kept")
+        if recovered.isPartial { print("  what the damage hit or hides: lost") }
         if committedOnly {
             print("  entries that it did not know to be committed: left out")
         } else {

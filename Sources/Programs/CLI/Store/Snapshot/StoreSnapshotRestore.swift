@@ -20,7 +20,8 @@ struct StoreSnapshotRestore: ParsableCommand {
             The data directory must be absent or empty. The cluster gets a new id; start it with \
             `martlet up --data-dir`. --to-revision, --to-time and --archive replay the archived \
             log on top of the snapshot. With --name or --initial-cluster it makes one member's \
-            directory; run it for each member with the same file. FILE may be a snapshot of etcd.
+            directory; run it for each member with the same file. FILE may be a snapshot of etcd. \
+            Exits with 3 if a damaged file or the archive's end keeps it from its goal.
             """)
 
     @Argument(
@@ -113,7 +114,13 @@ struct StoreSnapshotRestore: ParsableCommand {
                 }
             }
         }
-        try report(saved.lay(in: place, replicas: replicas, verb: "restored").prepared)
+        let prepared: Restore.Prepared = try saved.lay(
+            in: place, replicas: replicas, verb: "restored"
+        ).prepared
+        try report(prepared)
+        if let shortfall: Restore.Shortfall = prepared.shortfall {
+            throw HostError("the restore may be partial: \(shortfall.reason)", kind: .incomplete)
+        }
     }
 
     /// A folder of snapshots has the archive that belongs to them.
