@@ -361,10 +361,12 @@ let modules: [Target] = [
     module("Plugins/Backups/BackupPlanner", "Catalogue"),
     // Keeps child processes running.
     module("Hosts/Supervisor", "Processes Stalls Logging"),
+    // Converts the settings files of earlier releases.
+    module("Hosts/Migrations", "Documents MemberFiles"),
     // What flags ask for, as a data directory remembers it; imports no plugin.
     module(
         "Hosts/HostFiles",
-        "Audit ClusterSettings MemberFiles SignIn Supervisor Tokens Logging SwiftASN1 X509"),
+        "Audit ClusterSettings Migrations SignIn Supervisor Tokens Logging SwiftASN1 X509"),
     // Declares a host's settings, and resolves them from their sources; pure.
     module("Hosts/Configuration", "HostFiles"),
     // Decides the set-up of a host, and the steps from what runs to what is wanted; pure.

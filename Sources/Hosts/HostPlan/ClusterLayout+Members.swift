@@ -23,12 +23,6 @@ extension ClusterLayout {
         }
     }
 
-    /// Marks those that the layout lacks as departing. Release 0.5 left their objects behind.
-    package mutating func noteFormerNodes(_ names: [String]) {
-        guard !isStoreOnly else { return }
-        departingNodes = Set(departingNodes + names).subtracting(nodes).sorted()
-    }
-
     /// Takes over the store's list. An empty one comes from a replica that knows nothing yet.
     package mutating func noteMembers(_ members: [Member]) {
         guard !members.isEmpty else { return }

@@ -7,7 +7,8 @@ package import HostFiles
 /// be cut short anywhere, and the next one finishes the work. No step touches a claim or a volume.
 package struct HostPlan: Sendable, Equatable {
     package enum Step: Sendable, Equatable {
-        case write(SettingsFile)
+        case writeLayout(ClusterLayout)
+        case writeSettings(HostFile)
         case issueCertificates
         case deleteNode(String)
         case deletePods(node: String)
@@ -84,7 +85,7 @@ package struct HostPlan: Sendable, Equatable {
 extension HostPlan.Step {
     fileprivate var task: String {
         switch self {
-        case .write: "save the settings"
+        case .writeLayout, .writeSettings: "save the settings"
         case .issueCertificates: "issue the certificates"
         case .deleteNode(let node), .forgetNode(let node): "remove \(node)"
         case .deletePods(let node): "delete the pods of \(node)"

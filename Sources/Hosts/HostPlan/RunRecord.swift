@@ -2,7 +2,7 @@ package import Configuration
 
 package import struct Supervisor.Obstacle
 
-/// What a local cluster's supervisor runs, and how far it has come: `DATA-DIR/running.json`.
+/// What a host's supervisor runs, and how far it has come: `DATA-DIR/running.json`.
 package struct RunRecord: Codable, Sendable, Equatable {
     package static let formatVersion: Int64 = 1
 
@@ -14,11 +14,8 @@ package struct RunRecord: Codable, Sendable, Equatable {
     package var obstacles: [Obstacle] = []
     /// Whether the cluster has been ready.
     package var isReady: Bool = false
-    /// The length of the supervisor's output up to its ready line, if that goes to a file.
-    package var outputBytes: Int?
     /// Whether every step of the plans for `specification` has succeeded, and no other has begun.
     package var isConverged: Bool = false
-    package var hasSavedFlags: Bool = false
     /// By flag, for the files that the processes read only when they start.
     package var checksums: [String: UInt32]?
 
@@ -30,6 +27,5 @@ package struct RunRecord: Codable, Sendable, Equatable {
     package mutating func conclude(_ applied: HostSpecification, failures: [HostPlan.Failure]) {
         (specification, obstacles, isReady) = (applied, [], true)
         isConverged = failures.isEmpty
-        hasSavedFlags = !failures.contains { $0.step == .saveFlags }
     }
 }

@@ -13,11 +13,9 @@ package enum StartDecision: Sendable, Equatable {
     private static let liveFlags: Set<String> = names { !$0.needsRestart }
     private static let repeatedFlags: Set<String> = names { $0.memory == .repeated }
     private static let clusterFlags: Set<String> = names { $0.memory == .cluster }
-    /// `--runtime` resets those of these that it is not given with.
-    private static let runtimeFlags: Set<String> = names { $0.memory == .kept(in: "runtime.json") }
 
     /// - Parameters:
-    ///   - record: nil for a supervisor of release 0.5 or earlier, which keeps none.
+    ///   - record: nil if the supervisor could not write one, as on a full disk.
     ///   - stored: the remembered flags, and the settings that the directory keeps without a flag.
     ///   - checksums: the present values of `RunRecord.checksums`.
     package init(
@@ -54,7 +52,7 @@ package enum StartDecision: Sendable, Equatable {
     {
         let blank = HostSpecification(directory: wanted.directory, local: LocalOptions())
         var stated = Set(wanted.differences(from: blank))
-        if wanted.options.runtime.kind != nil { stated.formUnion(runtimeFlags) }
+        if wanted.options.runtime.kind != nil { stated.formUnion(HostConfiguration.ofRuntime) }
         return stated.intersection(wanted.differences(from: stored))
             .subtracting(repeatedFlags)
     }

@@ -2,16 +2,16 @@ import Glibc
 import Host
 package import HostFiles
 import PluginParameters
-import Supervisor
+package import Supervisor
 
-/// The `martlet up` that stays on the host while a second one runs the cluster in RootlessKit's
+/// The process that stays on the host while a supervisor runs the cluster in RootlessKit's
 /// namespaces. It holds the directory's lock, so the cluster counts as running until its last
 /// process and port are gone. If it is killed, the kernel ends all the others.
 package struct NamespaceKeeper {
     /// Open on the folder `namespaces`. A path through it is short enough for a socket.
     static let folderDescriptor: Int = 7
 
-    /// RootlessKit's own words go to a log; descriptor 9 keeps standard error for the cluster.
+    /// RootlessKit's own words go to a log; descriptor 9 keeps the supervisor's link.
     /// Its state is below its working directory, since it cannot mount through a descriptor.
     private static let redirection: String = """
         exec 9>&3 3>&- \(folderDescriptor)<"$0" \(HostProcessID.procDescriptor)</proc 2>"$0/log"
@@ -54,7 +54,7 @@ package struct NamespaceKeeper {
         mount --make-rshared /
         cd "$1" 2>/dev/null || cd /
         shift
-        exec "$@" 2>&9 9>&-
+        exec "$@" 2>&1 3>&9 9>&-
         """
 
     private let directory: DataDirectory
@@ -71,27 +71,35 @@ package struct NamespaceKeeper {
 
     /// Runs this program inside, passes signals on, and returns its exit code. The caller holds
     /// the directory's lock.
-    package func run(_ arguments: [String], variables: [String]) throws -> Int32 {
+    ///
+    /// - Parameters:
+    ///   - link: becomes the program's descriptor 3, and is closed here.
+    ///   - follow: reads the link's other end until the function that it is given returns true.
+    package func run(
+        _ arguments: [String], variables: [String], link: Int32, notify: Notify,
+        follow: (_ hasEnded: () -> Bool) -> Void
+    ) throws -> Int32 {
         try Files.ensureDirectory(folder, mode: 0o700)
         defer { if !directory.isIsolated { Files.remove(folder) } }
         let delegation = CgroupDelegation.ofHost()
         if case .unavailable(let reason) = delegation {
-            say("warning: pods' CPU and memory limits are not enforced: \(reason)")
+            notify(.warning("pods' CPU and memory limits are not enforced: \(reason)"))
         }
         if geteuid() == 0, !Self.filtersBridges {
             _ = try? HostProgram.runBlocking("modprobe", ["br_netfilter"])
         }
         if !Self.filtersBridges {
-            say("warning: NetworkPolicies need `sudo modprobe br_netfilter` before the start")
+            notify(.warning("NetworkPolicies need `sudo modprobe br_netfilter` before the start"))
         }
         for name in ["run", "log"] { Files.remove("\(folder)/\(name)") }
         let child = try TiedProcess(
             try command(delegation) + arguments, variables: variables,
-            fourthDescriptor: dup(STDERR_FILENO))
+            fourthDescriptor: link)
         // Without its folder, a node waits in vain for the removal of its pods.
         child.forwardSignals { [path = directory.lockPath] in (try? Files.isPresent(path)) == false
         }
         try awaitNamespaces(of: child)
+        follow { child.hasEnded }
         let code = child.wait()
         let last = code == 0 ? [] : try complaints().suffix(3)
         guard !last.isEmpty else { return code }

@@ -22,7 +22,7 @@ package struct TiedProcess: Sendable {
         }
     }
 
-    private var hasEnded: Bool { Files.kernelText("/proc/\(pid)/stat")?.contains(") Z ") != false }
+    var hasEnded: Bool { Files.kernelText("/proc/\(pid)/stat")?.contains(") Z ") != false }
 
     /// Waits until RootlessKit, which the child runs, has made its namespaces or has ended. At the
     /// deadline, kills the child's process group and throws. The caller must still `wait`.

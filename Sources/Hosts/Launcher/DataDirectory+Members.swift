@@ -22,21 +22,6 @@ extension StoredHost {
 }
 
 extension DataDirectory {
-    /// The nodes whose agents have run here, and whose objects no start has deleted.
-    var nodesNotKnownRemoved: [String] {
-        ClusterLayout.nodeNames(count: ClusterShape.agentsMax).filter {
-            Files.exists(nodePath($0) + "/agent.log") && !Files.mayExist(nodePath($0) + "/removed")
-        }
-    }
-
-    /// Records that a node's objects are deleted, so that a later Node of that name is left alone.
-    func noteRemoval(of node: String) throws(HostError) -> ClusterLayout {
-        if Files.exists(nodePath(node)) {
-            try Files.save(nodePath(node) + "/removed", text: "", mode: 0o600)
-        }
-        return try updateLayout { layout in layout.departingNodes.removeAll { $0 == node } }
-    }
-
     func folder(of replica: ClusterLayout.Replica) -> ReplicaFolder {
         let files = ReplicaDirectory(replicaPath(replica.number))
         if Files.exists(files.removal) { return .removed }

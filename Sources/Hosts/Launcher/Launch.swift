@@ -3,30 +3,26 @@ package import Host
 import HostFiles
 import HostPlan
 import Joining
-import Supervisor
+package import Supervisor
 
 /// One run of a host's processes. It performs each plan when its time has come.
-package final class Launch {
-    let host: any PreparedHost
+///
+/// The set-up hands it to the supervisor's thread, and only that thread uses it afterwards.
+package final class Launch: @unchecked Sendable {
+    let host: PreparedHost
     private let executor: PlanExecutor
     private let reporter: RunReporter?
+    private let report: (HostEvent) -> Void
+    private var obstacles: [Obstacle] = []
     private var failures: [HostPlan.Failure] = []
     private var hasServed: Bool = false
     private var hasBeenReady: Bool = false
 
     private var wanted: HostSpecification { host.specification }
 
-    init(_ host: any PreparedHost, on machine: Machine, reportingTo reporter: RunReporter?) {
-        (self.host, self.reporter) = (host, reporter)
-        executor = PlanExecutor(wanted: host.specification, machine: machine)
-    }
-
-    /// Writes the files of a local cluster. If that fails, the settings are as they were.
-    func setUp(_ cluster: LocalCluster) throws {
-        do { try cluster.setUp.forEach(executor.perform) } catch {
-            end()
-            throw error
-        }
+    init(_ host: PreparedHost, by launcher: Launcher, recordingIn reporter: RunReporter?) {
+        (self.host, self.reporter, report) = (host, reporter, launcher.report)
+        executor = launcher.executor(for: host.specification)
     }
 
     /// Call it when the servers answer.
@@ -38,37 +34,34 @@ package final class Launch {
         if layout.isBootstrapped { try wanted.directory.learnMembers() }
     }
 
-    /// Call it when every process is ready.
-    package func noteReady() throws(HostError) {
+    /// Call it when every process is ready, with what they have to tell the user.
+    package func noteReady(_ notices: [Notice]) throws(HostError) {
         hasBeenReady = true
-        let layout: ClusterLayout = try wanted.directory.load().layout
-        carryOut(.whenReady(wanted, layout))
-        host.announce(layout)
+        if let url: String = host.dashboardURL { report(.dashboard(url)) }
+        for notice in host.notices + notices { report(.notice(notice)) }
+        carryOut(.whenReady(wanted, try wanted.directory.load().layout))
         reporter?.noteReady(wanted, failures: failures)
+        let rest: String =
+            failures.contains { $0.step == .saveFlags }
+            ? "its flags are not saved" : "a step of its start has failed"
+        let error = HostError("the cluster runs, but \(rest)", remedy: .repeatCommand)
+        report(.ready(unfinished: failures.isEmpty ? nil : error))
     }
 
-    func note(_ obstacles: [Obstacle]) { reporter?.note(host.conflicts + obstacles) }
+    func note(_ ofChildren: [Obstacle]) {
+        let all: [Obstacle] = host.conflicts + ofChildren
+        reporter?.note(all)
+        if exchange(&obstacles, with: all) != all { report(.obstacles(all)) }
+    }
 
-    /// Call it when the processes have ended. It puts back the settings of a local cluster that
-    /// never became ready.
+    /// Call it when the processes have ended.
     package func end() {
-        guard !hasBeenReady, let cluster = host as? LocalCluster, cluster.before.hasLayout else {
-            return
-        }
-        do {
-            let after: StoredHost = wanted.directory.load()
-            carryOut(
-                try .undoing(
-                    from: cluster.before, to: after, hasServed: hasServed,
-                    hasPods: try RuntimeSettings.hasRunningPods(after)))
-        } catch {
-            say("warning: cannot put the settings back: \(error)")
-        }
+        if !hasBeenReady { host.undoSettings(hasServed: hasServed, with: executor) }
     }
 
     private func carryOut(_ plan: HostPlan) {
         for failure in plan.run(executor.perform) {
-            say("warning: \(failure)")
+            report(.notice(.warning("\(failure)")))
             failures.append(failure)
         }
     }

@@ -3,25 +3,25 @@ import ClusterSettings
 package import Configuration
 import Destinations
 import Glibc
-import Host
+package import Host
 import HostFiles
 package import HostPlan
-import Supervisor
+package import Supervisor
 
 extension Launcher {
+    /// What `start` has done.
     package enum Outcome: Sendable, Equatable {
-        case started
-        /// The cluster was running, and is now as the specification asks.
-        case converged
-        /// The supervisor has ended, and its error has been printed.
-        case failed(exitCode: Int32)
+        /// The error says which step of the start has failed, although the cluster runs.
+        case started(unfinished: HostError?)
+        /// The cluster was running in this process, and is now as the specification asks.
+        case converged(pid: Int32)
     }
 
     /// Makes a local cluster run in the background as specified, and blocks until it is ready.
     /// Throws the cause if it does not become ready, or runs with settings that cannot change.
     ///
-    /// - Parameter show: gets each line of the supervisor's output that is no error.
-    package func start(show: (String) -> Void = { say($0) }) throws -> Outcome {
+    /// - Parameter remark: takes what this command has to say, apart from the cluster's events.
+    package func start(remark: Notify) throws -> Outcome {
         // Starts take turns. Without this lock, the supervisor's still keeps out a second.
         let turnPath: String = directory.path + "/start.lock"
         let turn: DirectoryLock? = try? DirectoryLock(path: turnPath, waitingMilliseconds: 600_000)
@@ -30,69 +30,76 @@ extension Launcher {
             turn?.release()
         }
         while let running = RunningSupervisor(lockPath: directory.lockPath) {
-            if try converge(running) { return .converged }
+            if try converge(running, remark) { return .converged(pid: running.pid) }
         }
-        return try startInBackground(show: show)
+        return try startInBackground()
     }
 
-    /// Takes the kubeconfig out of a ready line's next step. Any other line stays as it is.
-    package static func withPlainKubectl(_ line: String) -> String {
-        guard line.hasPrefix("ready: "), line.hasSuffix(" get nodes"),
-            let next: Range<String.Index> = line.firstRange(of: "; next: ")
-        else { return line }
-        return line[..<next.upperBound] + "kubectl get nodes"
+    private func startInBackground() throws -> Outcome {
+        let link = try EventLink()
+        let logPath: String = directory.path + "/up.log"
+        let child: Int32 = try spawnSupervisor(link.childEnd, logPath: logPath)
+        StopSignals.whenRaised { kill(child, SIGTERM) }
+        var (patience, obstacles): (StartPatience, [Obstacle]) = (StartPatience(), [])
+        while let events: [HostEvent] = link.next() {
+            for event in events {
+                switch event {
+                case .notice, .dashboard: report(event)
+                case .obstacles(let present): obstacles = present
+                case .ready(let unfinished): return .started(unfinished: unfinished)
+                case .failed(let error):
+                    ChildExit.wait(for: child)
+                    throw error
+                }
+            }
+            if let cause: Obstacle = patience.overdue(among: obstacles, now: .now()) {
+                guard cause.kind.endsCluster else { throw Self.notReady(cause) }
+                kill(child, SIGTERM)
+                while link.next() != nil {}
+                ChildExit.wait(for: child)
+                throw HostError(cause.text)
+            }
+        }
+        let exit = ChildExit.wait(for: child)
+        guard exit.code != 0 else { throw HostError("the cluster was stopped before it was ready") }
+        let how: String =
+            exit.code.map { "ended with exit code \($0)" } ?? "was killed by signal \(exit.signal)"
+        throw HostError("the supervisor \(how); its log: \(logPath)")
     }
 
-    private func startInBackground(show: (String) -> Void) throws -> Outcome {
+    /// Starts it in a session of its own, with an empty log. Closes `link`.
+    private func spawnSupervisor(_ link: Int32, logPath: String) throws -> Int32 {
+        defer { close(link) }
         try Files.ensureDirectory(directory.path, mode: 0o700)
         // The new supervisor may get the id of one that was killed.
         Files.remove(directory.runRecordPath)
-        var child = try BackgroundProcess(
-            supervisorArguments, variables: [try specification.handOver()],
-            logPath: directory.path + "/up.log")
-        let unrecorded = Obstacle(
-            "supervisor", .waiting, "the supervisor has not written \(directory.runRecordPath)")
-        var patience = StartPatience()
-        while true {
-            let record: RunRecord? = try record(of: child.pid)
-            if let exit = ChildExit.reap(child.pid) {
-                try child.showOutput(with: show)
-                guard let code = exit.code else {
-                    throw HostError("the supervisor was killed by signal \(exit.signal)")
-                }
-                return .failed(exitCode: max(1, code))
-            }
-            try child.showOutput(upTo: record?.outputBytes, with: show)
-            if let record, record.isReady {
-                guard record.isConverged else {
-                    let rest: String =
-                        record.hasSavedFlags
-                        ? "a step of its start has failed" : "its flags are not saved"
-                    throw HostError(
-                        "the cluster runs, but \(rest); remove the cause, and run the same command"
-                            + " again")
-                }
-                return .started
-            }
-            if let cause = patience.overdue(among: record?.obstacles ?? [unrecorded], now: .now()) {
-                guard cause.kind.endsCluster else { throw Self.notReady(cause) }
-                child.stop()
-                throw HostError(cause.text)
-            }
-            usleep(20_000)
+        try Files.save(logPath, [], mode: 0o600)
+        let program: String = try executablePath()
+        guard unsafe access(program, X_OK) == 0 else {
+            throw Files.failure("cannot start", program)
         }
+        // A caller that waits for the end of an inherited pipe would wait for the cluster.
+        // Before Linux 5.9, the launch cannot close it.
+        for descriptor in Files.kernelEntries("/proc/self/fd").compactMap({ Int32($0) })
+        where descriptor > 2 {
+            _ = fcntl(descriptor, F_SETFD, FD_CLOEXEC)
+        }
+        var launch = ChildLaunch(
+            [program] + HiddenVerb.supervisor.arguments(dataDir: directory.path))
+        launch.variables = [try specification.handOver()]
+        (launch.hasOwnSession, launch.fourthDescriptor) = (true, link)
+        return try launch.start(logPath: logPath)
     }
 
     /// False if the supervisor ends before the cluster is ready.
-    private func converge(_ running: RunningSupervisor) throws -> Bool {
+    private func converge(_ running: RunningSupervisor, _ remark: Notify) throws -> Bool {
         guard Files.exists(directory.lockPath) else {
-            throw HostError(
-                "\(alreadyRunning), but its folder is gone; run `martlet stop` first")
+            throw HostError("\(alreadyRunning), but its folder is gone", remedy: .stopFirst)
         }
         var record: RunRecord? = try self.record(of: running.pid)
         var patience = StartPatience()
         if let first: Obstacle = record?.obstacles.first {
-            say("waiting for the cluster: \(first.text)", to: STDERR_FILENO)
+            remark(.note("waiting for the cluster: \(first.text)"))
         }
         while let last = record, !last.isReady || !last.obstacles.isEmpty {
             if let cause = patience.overdue(among: last.obstacles, now: .now()) {
@@ -106,21 +113,21 @@ extension Launcher {
             else { return false }
         }
         let stored: HostSpecification = try converge(from: record)
-        say("\(alreadyRunning) (process \(running.pid))")
-        noteWhatWaitsForRestart(stored.remembered, isRecorded: record != nil)
-        noteOtherBuild(in: running)
-        return true
-    }
-
-    /// The link leads to the file that a process runs, even if that has been replaced since.
-    private func noteOtherBuild(in running: RunningSupervisor) {
-        guard let theirs: [UInt64] = Files.identity("/proc/\(running.pid)/exe"),
+        // Shells differ in their variables, so other ones are no reason to fail.
+        let (old, new) = (stored.remembered.environment, specification.remembered.environment)
+        let names: [String] = Set(old.values.keys).union(new.values.keys)
+            .filter { $0 != "PATH" && old.values[$0] != new.values[$0] }.sorted()
+        if !names.isEmpty {
+            remark(.note("a change of \(names.joined(separator: ", ")) needs a restart"))
+        }
+        // The link leads to the file that a process runs, even if that has been replaced since.
+        if let theirs: [UInt64] = Files.identity("/proc/\(running.pid)/exe"),
             theirs != Files.identity("/proc/self/exe")
-        else { return }
-        let stop: String = Hints.current.martlet("stop")
-        say(
-            "note: the cluster still runs another build of martlet; for this one, run `\(stop)`"
-                + " and start it again", to: STDERR_FILENO)
+        {
+            remark(
+                .note("the cluster still runs another build of martlet", remedy: .restartForBuild))
+        }
+        return true
     }
 
     /// Brings a cluster that is running and ready to the specification, and returns what its
@@ -134,11 +141,11 @@ extension Launcher {
         {
         case .needsRestart(let names):
             throw HostError(
-                "\(alreadyRunning), and a change of \(Self.list(names)) needs a restart; run"
-                    + " `martlet stop` first")
+                "\(alreadyRunning), and a change of \(Self.list(names)) needs a restart",
+                remedy: .stopFirst)
         case .apply(let names):
             if let record { try apply(over: record) }
-            if !names.isEmpty { say("applied the change of \(Self.list(names))") }
+            if !names.isEmpty { notify(.progress("applied the change of \(Self.list(names))")) }
         case .leave: break
         }
         return stored
@@ -166,7 +173,7 @@ extension Launcher {
         let layout: ClusterLayout = try directory.load().layout
         let plans: [HostPlan] = [.whenServing(wanted, layout), .whenReady(wanted, layout)]
         let failures: [HostPlan.Failure] = plans.flatMap {
-            $0.run(PlanExecutor(wanted: wanted, machine: machine).perform)
+            $0.run(executor(for: wanted).perform)
         }
         record.conclude(wanted, failures: failures)
         try directory.save(record)
@@ -175,25 +182,16 @@ extension Launcher {
         }
     }
 
-    /// Shells differ in their variables, so other ones are no reason to fail.
-    private func noteWhatWaitsForRestart(_ last: RememberedFlags, isRecorded: Bool) {
-        let (old, new) = (last.environment.values, specification.remembered.environment.values)
-        var names: [String] = Set(old.keys).union(new.keys)
-            .filter { $0 != "PATH" && old[$0] != new[$0] }.sorted()
-        if !isRecorded, last.flags.contains(where: { $0.name == "config" }) {
-            names.append("the file of --config")
-        }
-        guard !names.isEmpty, !directory.isJoinedHost else { return }
-        say("note: a change of \(names.joined(separator: ", ")) needs a restart", to: STDERR_FILENO)
-    }
-
     private func record(of holder: Int32) throws -> RunRecord? {
-        let found: RunRecord? = try directory.runRecord.advising("run `martlet stop` first").get()
-        return found?.holder == holder ? found : nil
+        do {
+            return try directory.runRecord.get().flatMap { $0.holder == holder ? $0 : nil }
+        } catch {
+            throw HostError(error.message, kind: error.kind, remedy: .stopFirst)
+        }
     }
 
     private static func notReady(_ cause: Obstacle) -> HostError {
-        HostError("the cluster runs, but is not ready: \(cause.text); `martlet stop` stops it")
+        HostError("the cluster runs, but is not ready: \(cause.text)", remedy: .stop)
     }
 
     private static func list(_ flags: [String]) -> String {

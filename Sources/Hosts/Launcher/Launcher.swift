@@ -15,128 +15,149 @@ import Supervisor
 package struct Launcher: Sendable {
     let specification: HostSpecification
     let machine: Machine
+    /// Takes the host's events, on any thread.
+    let report: @Sendable (HostEvent) -> Void
 
     var directory: DataDirectory { specification.directory }
+    var notify: Notify { { report(.notice($0)) } }
 
-    package init(_ specification: HostSpecification, on machine: Machine) {
-        (self.specification, self.machine) = (specification, machine)
+    package init(
+        _ specification: HostSpecification, on machine: Machine,
+        report: @escaping @Sendable (HostEvent) -> Void
+    ) {
+        (self.specification, self.machine, self.report) = (specification, machine, report)
     }
 
-    /// Runs a joined host until it has stopped. Call it from the main task: the preparation blocks.
-    package func runJoined() async throws {
-        try JoinedHost.requirePrivileges()
-        try Files.makeDirectories(directory.path)
-        let lock = try DirectoryLock(path: directory.lockPath, holder: "martlet")
-        defer { lock.release() }
-        let manifests: ManifestFolder? = try checkFolders()
-        let host = try await JoinedHost(preparing: specification)
-        // With one processor, tasks have a single thread, and the supervisor starts some.
-        try await onThread {
-            try runUntilStopped(Launch(host, on: machine, reportingTo: nil), manifests)
-        }
-    }
-
-    /// Blocks until a local cluster has stopped, and returns the exit code.
-    package func run() throws -> Int32 {
-        let hostFiles: StoredHost = directory.load()
-        let setup = try LocalSetup(specification, hostFiles, on: machine)
-        if OwnNamespaces.current != nil {
+    /// Returns when the host has stopped. Call it from the main task, because the set-up blocks.
+    package func run() async throws {
+        if OwnNamespaces.current != nil, specification.local != nil {
             NamespaceKeeper.redirectProxies()
             // The lock and the record are the keeper's.
-            try launch(reportingTo: try RunReporter(continuingIn: directory))
-            return 0
+            return try await launch(try RunReporter(continuingIn: directory, notify: notify))
         }
-        if try !setup.plan.needsIsolation(hostFiles, isRoot: geteuid() == 0) {
-            do {
-                try holdingDirectory { try launch(reportingTo: $0) }
-                return 0
-            } catch is LocalSetup.IsolationNeeded {
+        let hostFiles: StoredHost = directory.load()
+        let plan: LocalPlan? = try checkMachine(over: hostFiles)
+        if try plan?.needsIsolation(hostFiles, isRoot: geteuid() == 0) != true {
+            do { return try await holdingDirectory(launch) } catch is HostSetup.IsolationNeeded {
                 // Only the backup knew its runtime. That restore has been undone.
             }
         }
-        try setup.checkIsolation(hostFiles)
-        let keeper = try NamespaceKeeper(directory)
-        return try holdingDirectory { _ in
-            try keeper.run(supervisorArguments, variables: [try specification.handOver()])
+        try directory.requireOwnIsolation()
+        try plan?.checkIsolation(hostFiles, isRoot: geteuid() == 0)
+        // Inside, a restore would not notice that its original still runs.
+        if let plan, specification.options.restore != nil {
+            try LocalMembers(plan: plan, machine: machine).checkPortsForRestore()
         }
+        let keeper = try NamespaceKeeper(directory)
+        try await holdingDirectory { _ in try await onThread { try runIsolated(by: keeper) } }
     }
 
-    /// Other commands recognize a local cluster's supervisor by these words.
-    var supervisorArguments: [String] { ["up", "--data-dir", directory.path] }
+    /// Checks what it can before the directory exists. Returns the plan of a local cluster.
+    private func checkMachine(over hostFiles: StoredHost) throws -> LocalPlan? {
+        guard specification.local != nil else {
+            guard NetworkSettings.hasHostAddress else {
+                throw HostError("a cluster of several hosts needs root and the package iproute2")
+            }
+            try Files.makeDirectories(directory.path)
+            return nil
+        }
+        let plan = try LocalPlan(specification, hostFiles)
+        if let store = plan.shape.externalStore { _ = (try store.addresses(), try store.tls()) }
+        return plan
+    }
 
-    private func holdingDirectory<Value>(_ body: (RunReporter) throws -> Value) throws -> Value {
+    private func holdingDirectory(_ body: (RunReporter?) async throws -> Void) async throws {
         try Files.ensureDirectory(directory.path, mode: 0o700)
-        let lock = try DirectoryLock(path: directory.lockPath)
+        let holder: String = specification.local == nil ? "martlet" : "martlet up"
+        let lock = try DirectoryLock(path: directory.lockPath, holder: holder)
         defer { lock.release() }
-        let reporter = RunReporter(beginning: specification)
+        let reporter = RunReporter(beginning: specification, notify: notify)
         defer { reporter.end() }
-        return try body(reporter)
+        try await body(reporter)
     }
 
-    private func launch(reportingTo reporter: RunReporter?) throws {
-        let manifests: ManifestFolder? = try checkFolders()
-        try runUntilStopped(try setUp(reportingTo: reporter), manifests)
+    /// Passes on the events of the supervisor inside the namespaces, and throws its error.
+    private func runIsolated(by keeper: NamespaceKeeper) throws {
+        let link = try EventLink()
+        var failure: HostError?
+        let code: Int32 = try keeper.run(
+            HiddenVerb.supervisor.arguments(dataDir: directory.path),
+            variables: [try specification.handOver()], link: link.childEnd, notify: notify
+        ) { hasEnded in
+            // RootlessKit's helpers hold the link too, so its end may come late.
+            var isLast: Bool = false
+            while let events: [HostEvent] = link.next(), !events.isEmpty || !isLast {
+                for event in events {
+                    if case .failed(let error) = event { failure = error } else { report(event) }
+                }
+                isLast = hasEnded()
+            }
+        }
+        if let failure { throw failure }
+        guard code != 0 else { return }
+        throw HostError(
+            "the cluster's supervisor ended with exit code \(code)",
+            kind: .childExited(status: code))
     }
 
-    /// Makes the directory of a local cluster ready for its processes. The caller holds its lock.
-    package func setUp(reportingTo reporter: RunReporter?) throws -> Launch {
-        let cluster = try LocalSetup(specification, directory.load(), on: machine).prepare()
-        let launch = Launch(cluster, on: machine, reportingTo: reporter)
-        try launch.setUp(cluster)
-        return launch
-    }
-
-    /// Throws if the data directory or the folder of manifests cannot be used. Returns the latter.
-    private func checkFolders() throws -> ManifestFolder? {
+    private func launch(_ reporter: RunReporter?) async throws {
         let manifests: ManifestFolder? = try specification.options.manifestFolder.map {
             try ManifestFolder($0, directory: directory)
         }
-        try ReplicaExchange(directory).requireFinished()
-        return manifests
+        let launch: Launch = try await setUp(recordingIn: reporter)
+        specification.options.restore?.removeCopy()
+        // With one processor, tasks have a single thread, and the supervisor starts some.
+        try await onThread {
+            launch.host.runtime.lowerOOMScore()
+            defer { launch.end() }
+            try launch.host.finish(after: Result { try supervise(launch, manifests) }, on: machine)
+        }
     }
 
-    private func runUntilStopped(_ launch: Launch, _ manifests: ManifestFolder?) throws {
-        specification.options.restore?.removeCopy()
-        launch.host.runtime.lowerOOMScore()
-        defer { launch.end() }
-        try launch.host.finish(after: Result { try supervise(launch, manifests) })
+    /// Makes the directory ready for its processes. The caller holds its lock.
+    package func setUp(recordingIn reporter: RunReporter?) async throws -> Launch {
+        var setup = HostSetup(specification, on: machine, notify: notify)
+        return Launch(try await setup.run(), by: self, recordingIn: reporter)
+    }
+
+    func executor(for wanted: HostSpecification) -> PlanExecutor {
+        PlanExecutor(wanted: wanted, machine: machine, notify: notify)
     }
 
     /// Returns whether a service manager is restarting the host.
     private func supervise(_ launch: Launch, _ manifests: ManifestFolder?) throws -> Bool {
-        let host: any PreparedHost = launch.host
+        let host: PreparedHost = launch.host
         var applying: Task<Void, Never>?
         defer { applying?.cancel() }
         var renewal = CertificateRenewal(directory: directory, issuedAt: .now())
         var warned: Set<String> = []
         var supervisor = try Supervisor(
-            program: try executablePath(), dataDirectory: directory.path,
-            children: try children(of: host),
+            program: try executablePath(), children: try children(of: host), notify: notify,
             whenServing: launch.noteServing,
-            whenReady: { () throws(HostError) in
-                try launch.noteReady()
+            whenReady: { (notices: [Notice]) throws(HostError) in
+                try launch.noteReady(notices)
                 if let manifests { applying = Task { await manifests.run() } }
             },
             upkeep: {
                 if specification.options.role == .server { renewal.renewIfDue(now: .now()) }
                 for conflict in host.conflicts where warned.insert(conflict.process).inserted {
-                    say("warning: " + conflict.text)
+                    notify(.warning(conflict.text))
                 }
             })
         supervisor.reportObstacles = launch.note
         var installer = AuthorityInstaller(directory)
         supervisor.needsRestart = { installer.update(isSettled: $0) }
-        host.configure(&supervisor)
+        host.configure(&supervisor, notify: notify)
         try supervisor.run()
         return supervisor.isRestarting
     }
 
-    private func children(of host: any PreparedHost) throws -> [ChildProcess] {
+    private func children(of host: PreparedHost) throws -> [ChildProcess] {
         let handOver: String = try host.specification.handOver()
         return host.processes.map { process in
             ChildProcess(
                 name: process.name, role: process.role,
-                arguments: process.arguments(dataDir: directory.path),
+                arguments: process.verb.arguments(dataDir: directory.path),
                 variables: [handOver], logPath: "\(directory.path)/\(process.logPath)",
                 pidPath: directory.pidPath(process.name))
         }

@@ -13,6 +13,7 @@ import Views
 struct PlanExecutor {
     let wanted: HostSpecification
     let machine: Machine
+    let notify: Notify
 
     /// Blocking.
     func perform(_ step: HostPlan.Step) throws { try machine.perform(step) { try work(step) } }
@@ -20,21 +21,24 @@ struct PlanExecutor {
     private func work(_ step: HostPlan.Step) throws {
         let directory: DataDirectory = wanted.directory
         switch step {
-        case .write(let file): try file.write(to: directory)
+        case .writeLayout(let layout): try directory.write(layout)
+        case .writeSettings(let file): try directory.updateSettings { $0 = file }
         case .issueCertificates:
-            try AuthorityInstaller.installPending(in: directory)
             try directory.issueCertificates()
         case .deleteNode(let node):
             try withAPI { _ = try await $0.call("DELETE", "/api/v1/nodes/" + node) }
         case .deletePods(let node): try withAPI { try await Self.deletePods(on: node, $0) }
         case .forgetNode(let node):
-            let remaining: [String] = try directory.noteRemoval(of: node).nodes
+            let remaining: [String] = try directory.updateLayout { layout in
+                layout.departingNodes.removeAll { $0 == node }
+            }.nodes
             let storage: String = directory.nodePath(node) + "/storage"
             if try !Files.entriesIfPresent(storage).allSatisfy({ $0.hasPrefix(".") }) {
                 let all = ClusterLayout.nodeNames(count: ClusterShape.agentsMax, keeping: remaining)
-                say(
-                    "note: \(node) is removed; its volumes wait in \(storage) for its return;"
-                        + " --nodes \(all.prefix { $0 != node }.count + 1) brings it back")
+                notify(
+                    .note(
+                        "\(node) is removed; its volumes wait in \(storage) for its return;"
+                            + " --nodes \(all.prefix { $0 != node }.count + 1) brings it back"))
             }
         case .makeStandardClass: try withAPI(Self.makeStandardClass)
         case .makeIngressClass(let name): try withAPI { try await Self.makeIngressClass(name, $0) }
@@ -46,7 +50,7 @@ struct PlanExecutor {
             if let labels = wanted.local?.labels, !labels.isEmpty {
                 try directory.updateLayout { $0.kindLabels = labels }
             }
-            try wanted.remembered.write(to: directory)
+            try directory.updateSettings { $0.settings = wanted.remembered }
         }
     }
 

@@ -4,17 +4,19 @@ import Glibc
 import Host
 package import HostFiles
 package import HostPlan
-import Supervisor
+package import Supervisor
 
 /// Keeps a supervisor's `RunRecord` current. Once the cluster is ready, all but its obstacles
 /// belong to `start`.
 package final class RunReporter {
     private var record: RunRecord
+    private let notify: Notify
     private var hasWarned: Bool = false
     private var directory: DataDirectory { record.specification.directory }
 
     /// For the process that has just taken the directory's lock.
-    package init(beginning specification: HostSpecification) {
+    package init(beginning specification: HostSpecification, notify: @escaping Notify) {
+        self.notify = notify
         record = RunRecord(holder: getpid(), specification: specification)
         record.checksums = specification.fileChecksums()
         Files.remove(directory.runRecordPath)
@@ -22,9 +24,9 @@ package final class RunReporter {
     }
 
     /// For the supervisor of an isolated cluster. Nil if its keeper could write no record.
-    init?(continuingIn directory: DataDirectory) throws {
+    init?(continuingIn directory: DataDirectory, notify: @escaping Notify) throws {
         guard let begun = try directory.runRecord.get() else { return nil }
-        record = begun
+        (record, self.notify) = (begun, notify)
     }
 
     func note(_ obstacles: [Obstacle]) {
@@ -39,8 +41,6 @@ package final class RunReporter {
 
     func noteReady(_ applied: HostSpecification, failures: [HostPlan.Failure]) {
         record.conclude(applied, failures: failures)
-        let offset: Int = lseek(STDOUT_FILENO, 0, SEEK_CUR)
-        record.outputBytes = offset > 0 ? offset : nil
         save()
     }
 
@@ -60,7 +60,7 @@ package final class RunReporter {
     private func save() {
         do { try directory.save(record) } catch {
             Files.remove(directory.runRecordPath)
-            if !exchange(&hasWarned, with: true) { say("warning: \(error)") }
+            if !exchange(&hasWarned, with: true) { notify(.warning("\(error)")) }
         }
     }
 }

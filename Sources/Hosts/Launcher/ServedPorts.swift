@@ -4,7 +4,7 @@ package import HostState
 import Resources
 
 extension KubernetesOptions {
-    /// The ingress's ports on a joined host or under `martlet up`. Nil for one that is off.
+    /// The ingress's ports on a joined host or in a local cluster. Nil for one that is off.
     package func ingressPorts(isJoined: Bool) -> (plain: Int?, tls: Int?) {
         let (plain, tls): (Int, Int) = isJoined ? (80, 443) : (8080, 8443)
         return (
@@ -15,7 +15,7 @@ extension KubernetesOptions {
 }
 
 extension NetworkSettings {
-    /// The port of a joined host's agent. Nodes of `martlet up` leave it to a real kubelet.
+    /// The port of a joined host's agent. Nodes of a local cluster leave it to a real kubelet.
     package static let kubeletPort: Int = 10_250
 
     /// The ports of Martlet's processes on this host, whether or not they are running.

@@ -13,10 +13,6 @@ extension ClusterHealth {
         }
         attempt { try hostFiles.requireReadableState() }
         attempt { _ = try BackupListing.saved(directory) }
-        for name in ["flags.json", "settings.json"] {
-            let file = StateFile<JSON>("\(directory.path)/\(name)") { try JSON.parse($0) }
-            attempt { _ = try file.get() }
-        }
         return problems
     }
 }

@@ -37,8 +37,7 @@ extension ClusterHealth {
     }
 
     private func wantedProcesses() throws -> [HostProcess] {
-        let isSimulated: Bool = try hostFiles.runtime.kind == .simulated
-        return host.map(HostProcess.joined) ?? HostProcess.local(layout, isSimulated: isSimulated)
+        HostProcess.all(layout, host, runtime: try hostFiles.runtime.kind)
     }
 
     private func folderInProc(of name: String) throws -> String? {

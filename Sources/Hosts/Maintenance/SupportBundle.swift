@@ -10,11 +10,10 @@ package import Store
 /// An archive of what helps to find a fault, without secrets: it holds only what is listed here.
 package struct SupportBundle {
     private static let logBytesMax: Int = 4 << 20
-    private static let settings: [String] = [
-        "cluster.json", "host.json", "network.json", "runtime.json", "backup.json", "servers.json",
-    ]
+    private static let settings: [String] = ["cluster.json", "host.json", "servers.json"]
     private static let hiddenKeys: Set<String> = [
-        "secret", "proof", "remote", "password", "mirrors",
+        "secret", "proof", "remote", "password", "mirrors", "settings", "clusterSettings",
+        "wireGuard",
     ]
 
     private let hostFiles: StoredHost

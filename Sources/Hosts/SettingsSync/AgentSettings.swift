@@ -71,7 +71,7 @@ package struct AgentSettings: Sendable {
             stored.convert(at: .now())
         } else {
             // The server may not have written its flags yet.
-            stored.take(try hostFiles.settingFlagsFile.get() ?? SettingFlags(), of: host)
+            stored.take(try hostFiles.file.clusterSettings ?? SettingFlags(), of: host)
         }
         return stored.values
     }

@@ -34,10 +34,12 @@ package final class ServerSettings: Sendable {
     ) async throws {
         (self.directory, self.log, self.link) = (hostFiles.directory, log, link)
         flags = try await onThread {
-            if link != nil, let saved = try hostFiles.settingFlagsFile.get() { return saved }
+            if link != nil, let saved = try hostFiles.file.clusterSettings { return saved }
             let options = HostOptions(kubernetes)
             let start = try SettingsAtStart(hostFiles, options)
-            if try !options.settings().isEmpty { try start.save(on: try hostFiles.joined) }
+            if try !options.settings().isEmpty {
+                try hostFiles.directory.updateSettings(start.record)
+            }
             return start.flags
         }
         host = try hostFiles.joined
@@ -130,12 +132,7 @@ package final class ServerSettings: Sendable {
             try directory.updateHost { $0.apiAddress = former }
             throw error
         }
-        // Reloaded: the servers of a local cluster share the copy.
-        guard try directory.load().backups != backups else { return }
-        let lock = try DirectoryLock(
-            path: directory.path + "/settings.lock", holder: "martlet server")
-        defer { lock.release() }
-        try backups.write(to: directory)
+        try directory.updateSettings { $0.backups = backups }
     }
 
     /// No flag removes the pool.

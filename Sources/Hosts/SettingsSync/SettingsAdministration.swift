@@ -123,7 +123,7 @@ package final class SettingsAdministration: Sendable {
         }
         let nodes = try await nodesByAddress()
         try await onThread { [hostFiles, options] in
-            let setup = try HostSetup(hostFiles, options)
+            let setup = try Enrollment(hostFiles, options, runtime: hostFiles.runtime.kind)
             try setup.checkMovingAddresses(nodes: nodes)
             try setup.checkChangedAPIAddress()
         }

@@ -7,7 +7,6 @@ import PluginParameters
 
 /// Works out, before the store runs, which of a start's flags will write their settings.
 package struct SettingsAtStart {
-    private let directory: DataDirectory
     private let options: HostOptions
     private(set) var flags: SettingFlags
     private let changes: SettingValues
@@ -18,31 +17,22 @@ package struct SettingsAtStart {
 
     /// Checks the flags and writes nothing. Call it before a new directory is laid out, and after
     /// a restore has put its files there.
-    package init(
-        _ hostFiles: StoredHost, _ options: HostOptions, isRestored: Bool = false,
-        forgetting forgotten: [String] = []
-    ) throws {
-        (directory, self.options) = (hostFiles.directory, options)
+    package init(_ hostFiles: StoredHost, _ options: HostOptions, isRestored: Bool = false) throws {
+        self.options = options
         let host = try hostFiles.joined
         let given = try options.settings()
         var known = try hostFiles.backups.values
         known[.apiAddress] = host?.apiAddress?.description
         known[.podNetwork] = host?.podNetwork.rawValue
-        var saved: SettingFlags? = try hostFiles.settingFlagsFile.get()
-        var defaults: SettingValues = [:]
-        for setting in forgotten.compactMap(Setting.init(rawValue:)) { defaults[setting] = "" }
-        if !defaults.isEmpty { saved?.request(defaults, stamp: Self.newStamp()) }
+        let saved: SettingFlags? = try hostFiles.file.clusterSettings
         let hasServed = hostFiles.hasLayout && (host == nil || host?.ownServer != nil)
         isJoining = options.server != nil && (host == nil || options.rejoins)
         hasJoined = host != nil
         flags = saved ?? SettingFlags()
         if isRestored || isJoining { flags.withdrawRequests() }
-        if isRestored {
+        // A server that has not followed this store's settings proposes those that it last knew.
+        if isRestored || saved == nil && hasServed {
             flags.inherited = known.filter { given[$0] == nil }
-        } else if saved == nil, hasServed {
-            // An earlier release kept no value for these flags, so they count as repeated.
-            let former = known.overlaid(with: given.filter { $0.isRetention || $0 == .addressPool })
-            for setting in Setting.allCases { flags.inherited[setting] = former.text(setting) }
         }
         let changes = isRestored ? given : flags.changes(in: given, known: known)
         self.changes = changes
@@ -61,35 +51,26 @@ package struct SettingsAtStart {
         return options
     }
 
-    /// Leaves the changes for the server process to write, once `host.json` is in place.
-    package func save(on host: HostSettings?) throws {
+    /// Puts the changes into the host's file, from which its server process writes them.
+    package func record(in file: inout HostFile) {
+        guard file.member?.identity.role != .agent else { return }
         var flags = flags
-        guard let host else { return try save(flags) }
-        guard host.identity.role == .server else { return }
-        if host.isWitness {
+        if file.member?.isWitness == true {
             flags.withdrawRequests()
         } else if isJoining, options.apiAddress == .some(nil) {
             // A server that joins without the address does not take it from the others.
             flags.inherited[.apiAddress] = ""
         }
-        try save(flags)
+        (file.clusterSettings, file.backups) = (flags, backups)
     }
 
     private static func newStamp() -> String {
         String(UInt64.random(in: .min ... .max), radix: 16)
     }
-
-    /// What a local cluster writes for its servers.
-    package var localFiles: [SettingsFile] { [.settingFlags(flags), .backups(backups)] }
-
-    private func save(_ flags: SettingFlags) throws {
-        try flags.write(to: directory)
-        try backups.write(to: directory)
-    }
 }
 
 extension HostOptions {
-    /// For `martlet up`, and for a server process that is started by hand.
+    /// For a server process that is started by hand.
     package init(
         _ kubernetes: KubernetesOptions, backups: BackupSettings.Request = BackupSettings.Request()
     ) {

@@ -13,10 +13,10 @@ extension ChildProcess {
     }
 
     /// Carries out the watchdog's decision. It blocks while the disk of the logs hangs.
-    func perform(_ action: ChildWatchdog.Action) {
+    func perform(_ action: ChildWatchdog.Action, notify: Notify) {
         switch action {
         case .record(let lines):
-            say("warning: \(lines[0]); its log: \(logPath)")
+            notify(.warning("\(lines[0]); its log: \(logPath)"))
             let log: Int32 = unsafe open(logPath, O_WRONLY | O_APPEND | O_CLOEXEC)
             guard log >= 0 else { return }
             defer { close(log) }

@@ -2,7 +2,7 @@ import Basics
 import Glibc
 import Host
 
-/// A file named `lock` that a `martlet up`, `server` or `agent` has open, as /proc shows it.
+/// A file named `lock` that a supervisor has open, as /proc shows it.
 struct HeldLock {
     let pid: pid_t
     /// The command line, of at least two words.
@@ -10,12 +10,18 @@ struct HeldLock {
     let identity: [UInt64]?
     private let target: String
 
+    private static let localVerbs: [Substring] = ["up", "supervisor-process"]
+
+    var isOfLocalCluster: Bool { Self.localVerbs.contains(words[1]) }
+
     var folder: String { Files.folder(of: target) }
 
     static func all() -> [HeldLock] {
         Files.kernelEntries("/proc").compactMap { pid_t($0) }.flatMap { pid -> [HeldLock] in
             let words = (Files.kernelText("/proc/\(pid)/cmdline") ?? "").split(separator: "\0")
-            guard words.count > 1, ["up", "server", "agent"].contains(words[1]) else { return [] }
+            guard words.count > 1, (localVerbs + ["server", "agent"]).contains(words[1]) else {
+                return []
+            }
             return Files.kernelEntries("/proc/\(pid)/fd").compactMap { name in
                 let link = "/proc/\(pid)/fd/\(name)"
                 guard let target = Files.linkTarget(link),
@@ -27,10 +33,10 @@ struct HeldLock {
         }
     }
 
-    /// Whether it was deleted in this directory, or `martlet up` was started there.
+    /// Whether it was deleted in this directory, or a local cluster was started there.
     func wasIn(_ directory: String) -> Bool {
         var places = target.hasSuffix("/lock") ? [] : [folder]
-        if words[1] == "up" {
+        if isOfLocalCluster {
             let parts = words.flatMap { $0.split(separator: "=", maxSplits: 1) }
             let given = parts.drop { $0 != "--data-dir" }.dropFirst().first
             if let given, given.hasPrefix("/") { places.append(String(given)) }

@@ -10,6 +10,11 @@ package struct LinkReader: Sendable {
 
     /// Returns the reports that have come, without waiting; nil once the child has closed its end.
     package mutating func read(_ link: Int32) -> [SupervisorLink.Report]? {
+        readLines(link)?.compactMap(SupervisorLink.Report.init(line:))
+    }
+
+    /// The same for whole lines of any form.
+    package mutating func readLines(_ link: Int32) -> [Substring]? {
         var buffer = Bytes(repeating: 0, count: 16_384)
         let count: Int = unsafe recv(link, &buffer, buffer.count, Int32(MSG_DONTWAIT))
         guard count > 0 else { return count == 0 ? nil : [] }
@@ -18,6 +23,6 @@ package struct LinkReader: Sendable {
         let lines: [Substring] = String(decoding: unread[..<end], as: UTF8.self)
             .split(separator: "\n")
         unread.removeSubrange(...end)
-        return lines.compactMap(SupervisorLink.Report.init(line:))
+        return lines
     }
 }

@@ -9,6 +9,16 @@ package enum Remedy: Sendable, Equatable, Codable {
     /// Stop a cluster that is of no use as it is.
     case stop
     case seeStatus
+    /// Run the command that starts one host of several.
+    case startHost
+    /// Return this remembered setting to its default.
+    case forget(String)
+    /// Rebuild the replica with this number.
+    case replaceReplica(Int)
+    /// Remove the cause, and repeat the command.
+    case repeatCommand
+    /// Restart the cluster, so that it runs the build of the calling command.
+    case restartForBuild
     /// Start the systemd unit of a server or an agent.
     case startService(role: String)
     /// Ask the store itself, because it runs without a supervisor.

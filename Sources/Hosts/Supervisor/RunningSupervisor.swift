@@ -2,7 +2,7 @@ import Basics
 import Glibc
 import Host
 
-/// The `martlet up`, `server` or `agent` that holds a data directory's lock.
+/// The supervisor that holds a data directory's lock.
 package struct RunningSupervisor {
     package let pid: Int32
 
@@ -16,10 +16,10 @@ package struct RunningSupervisor {
         pid = found.pid
     }
 
-    /// The data directory of each `martlet up` that this user can see: where it is now, or where
+    /// The data directory of each local cluster that this user can see: where it is now, or where
     /// it was deleted.
     package static func directories() -> [String] {
-        HeldLock.all().filter { $0.words[1] == "up" && $0.sees($0.folder) }.map(\.folder).sorted()
+        HeldLock.all().filter { $0.isOfLocalCluster && $0.sees($0.folder) }.map(\.folder).sorted()
     }
 
     /// The packaged systemd unit that runs it, and would start it again.
@@ -28,7 +28,7 @@ package struct RunningSupervisor {
         return ["martlet-server", "martlet-agent"].first { groups.contains("/\($0).service") }
     }
 
-    /// Whether it takes `Supervisor.drainSignal`, which would kill one of release 0.4.
+    /// Whether it takes `Supervisor.drainSignal`, which would kill one whose pods do not end with it.
     package var drainsPods: Bool {
         let lines = (Files.kernelText("/proc/\(pid)/status") ?? "").split(separator: "\n")
         let mask = lines.first { $0.hasPrefix("SigCgt:") }?.suffix(16)

@@ -34,20 +34,20 @@ package struct Supervisor {
     private static let upkeepMilliseconds: UInt64 = 1_000
 
     let program: String
-    let dataDirectory: String
+    private let notify: Notify
     private var children: [ChildProcess]
     private let signals: Int32
     private let sheet: StallSheet = StallSheet()
     /// Called once, when every server is ready for the first time.
     private let whenServing: () throws(HostError) -> Void
     private var hasServed = false
-    /// Called once, when every child is ready for the first time.
-    private let whenReady: () throws(HostError) -> Void
+    /// Called once, when every child is ready for the first time, with their notices so far.
+    private let whenReady: ([Notice]) throws(HostError) -> Void
     private var hasBeenReady = false
     /// Told again and again what keeps the host from being ready, for as long as it runs.
     package var reportObstacles: ([Obstacle]) -> Void = { _ in }
-    /// Printed just before the ready line, so that whatever delays the start comes first.
-    package var notices: [String] = []
+    /// Held back until the host is ready, so that whatever delays the start comes first.
+    private var notices: [Notice] = []
     /// Called again and again while the children run.
     private let upkeep: () -> Void
     /// Asked as often as `upkeep`, and told whether every child serves with the present settings.
@@ -57,12 +57,12 @@ package struct Supervisor {
     package var needsNodeRestart: () -> Bool = { false }
 
     package init(
-        program: String, dataDirectory: String, children: [ChildProcess],
+        program: String, children: [ChildProcess], notify: @escaping Notify,
         whenServing: @escaping () throws(HostError) -> Void,
-        whenReady: @escaping () throws(HostError) -> Void, upkeep: @escaping () -> Void
+        whenReady: @escaping ([Notice]) throws(HostError) -> Void, upkeep: @escaping () -> Void
     ) throws(HostError) {
         self.program = program
-        self.dataDirectory = dataDirectory
+        self.notify = notify
         self.children = children
         self.whenServing = whenServing
         self.whenReady = whenReady
@@ -125,7 +125,7 @@ package struct Supervisor {
         }
         // The sheet comes first, because the logs may be on a disk that hangs.
         sheet.write(children.flatMap(\.stalls), now: hasBeenReady ? now : nil)
-        for (index, action) in actions { children[index].perform(action) }
+        for (index, action) in actions { children[index].perform(action, notify: notify) }
     }
 
     private mutating func retireOutdated(now: MonotonicTime) {
@@ -163,7 +163,7 @@ package struct Supervisor {
             try children[index].start(program: program)
         } catch {
             let text: String = "\(children[index].name): \(error.message)"
-            sayOnce(text, of: index)
+            reportOnce(text, of: index)
             guard children[index].pid == nil else { return }
             children[index].noteDeath(text)
             let delay = RestartPolicy.delayMillisecondsMax
@@ -183,8 +183,7 @@ package struct Supervisor {
         }
         guard children.allSatisfy(\.isSettled) else { return }
         hasBeenReady = true
-        for notice in notices { say(Hints.current.completed(in: notice)) }
-        try whenReady()
+        try whenReady(notices)
     }
 
     /// Takes note of what a child says on its link.
@@ -193,27 +192,27 @@ package struct Supervisor {
         for report in children[index].readLink() {
             switch report {
             case .ready:
-                if hasBeenReady { sayOnce("\(name) is back", of: index) }
+                if hasBeenReady { reportOnce("\(name) is back", of: index) }
             case .empty:
-                let command = Hints.current.martlet(
-                    "store member replace \(name.dropFirst("replica-".count))", in: dataDirectory)
-                sayOnce(
-                    "\(name) has lost its directory and does not vote; rebuild it: \(command)",
-                    of: index)
-            case .waiting(let reason): sayOnce("\(name) waits \(reason)", of: index)
+                guard case .server(let replica) = children[index].role else { continue }
+                reportOnce(
+                    "\(name) has lost its directory and does not vote", of: index,
+                    remedy: .replaceReplica(replica))
+            case .waiting(let reason): reportOnce("\(name) waits \(reason)", of: index)
             case .noSandbox, .progress: break
-            case .notice(let text) where hasBeenReady: sayOnce(text, of: index)
-            case .notice(let text): if !notices.contains(text) { notices.append(text) }
+            case .notice(let text) where hasBeenReady: reportOnce(text, of: index)
+            case .notice(let text):
+                if !notices.contains(.progress(text)) { notices.append(.progress(text)) }
             case .failed(let reason):
                 children[index].lastWords = reason
             }
         }
     }
 
-    private mutating func sayOnce(_ text: String, of index: Int) {
+    private mutating func reportOnce(_ text: String, of index: Int, remedy: Remedy? = nil) {
         guard children[index].lastSaid != text else { return }
         children[index].lastSaid = text
-        say(text)
+        notify(.progress(text, remedy: remedy))
     }
 
     private mutating func childDied(_ index: Int, _ exit: ChildExit) throws(HostError) {
@@ -237,7 +236,7 @@ package struct Supervisor {
         let now = MonotonicTime.now()
         switch children[index].restarts.died(exitCode: exit.code, now: now) {
         case .restart(let delay):
-            sayOnce("\(what); starts again; its log: \(log)", of: index)
+            reportOnce("\(what); starts again; its log: \(log)", of: index)
             children[index].state = .waiting(until: now.advanced(milliseconds: delay))
         case .leaveDead(let final):
             children[index].state = .final(final)
@@ -248,7 +247,7 @@ package struct Supervisor {
                 parting = (error, now.advanced(milliseconds: Self.leavingMilliseconds))
                 return
             }
-            sayOnce("\(what); stays stopped; its log: \(log)", of: index)
+            reportOnce("\(what); stays stopped; its log: \(log)", of: index)
             // Whoever runs the supervisor must see that this host has no replica left.
             let replicas: [ChildProcess] = children.filter(\.isServer)
             if children[index].isServer, replicas.allSatisfy(\.hasStoppedForGood) {
@@ -344,7 +343,7 @@ package struct Supervisor {
         // Killed while it removes its packet rules, it would leave them on the host.
         wait(until: MonotonicTime.now().advanced(milliseconds: 15_000)) { $0.role == .network }
         for child in children where child.pid != nil {
-            say("\(child.name) did not stop in time: killed")
+            notify(.progress("\(child.name) did not stop in time: killed"))
             child.send(SIGKILL)
         }
         wait(until: MonotonicTime.now().advanced(milliseconds: 500)) { _ in true }

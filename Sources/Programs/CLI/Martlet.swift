@@ -4,6 +4,7 @@ import CMartlet
 import Configuration
 import Host
 import HostFiles
+import HostPlan
 import Inspection
 import Supervisor
 
@@ -16,7 +17,7 @@ public struct Martlet: AsyncParsableCommand {
             and fuzz.
             """,
         version: MartletVersion.text,
-        subcommands: [PluginsCommand.self, PlanWorkerCommand.self, SimulatedNodesCommand.self],
+        subcommands: [PluginsCommand.self, PlanWorkerCommand.self],
         groupedSubcommands: [
             CommandGroup(
                 name: "Local cluster",
@@ -76,17 +77,8 @@ public struct Martlet: AsyncParsableCommand {
     }
 
     private static func run(_ arguments: [String]) async {
-        if let child = SupervisedCommand(arguments) {
-            do {
-                if let host = try HostSpecification.takeHandedOver() {
-                    return try await child.run(host)
-                }
-            } catch let error as CommandError {
-                reportError(error)
-                exit(withError: ExitCode.validationFailure)
-            } catch {
-                exit(withError: error)
-            }
+        if let verb = HiddenVerb(arguments) {
+            do { return try await verb.run() } catch { exit(withError: error) }
         }
         if let message = CommandSuggestion.message(for: arguments) {
             reportError(CommandError(message))
@@ -119,18 +111,15 @@ public struct Martlet: AsyncParsableCommand {
         }
     }
 
-    /// Resolves a host's settings, or takes those that a supervisor has handed over.
+    /// Resolves a host's settings, and refuses those that would have no effect.
     private static func configuration(of command: any HostCommand, _ invocation: Invocation) throws
         -> HostConfiguration
     {
         do {
-            let handedOver: HostSpecification? = try HostSpecification.takeHandedOver()
             var host: HostConfiguration = try invocation.configuration(of: command)
-            if let handedOver { host.specification = handedOver }
-            // A child's flags were checked when its supervisor got them.
-            let idle: [IdleSetting] = SupervisorLink() == nil ? host.idleSettings : []
+            let idle: [IdleSetting] = host.idleSettings
             if let first = idle.first(where: \.isRefused) { throw FlagError(first.description) }
-            for note in host.notes + idle.map(\.description) { say("note: \(note)", to: 2) }
+            for setting in idle { printNotice(.note(setting.description)) }
             if let restore: RestoreRequest = host.specification.options.restore {
                 host.specification.options.restore = try InputPath.readable(restore)
             }

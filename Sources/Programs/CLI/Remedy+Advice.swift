@@ -7,6 +7,12 @@ extension Remedy {
         case .start: "start it with `martlet start`"
         case .stopFirst: "run `martlet stop` first"
         case .stop: "`martlet stop` stops it"
+        case .startHost: "start it with `martlet server` or `martlet agent`"
+        case .forget(let name): "the flag is remembered, and --forget \(name) drops it"
+        case .replaceReplica(let number):
+            "rebuild it: " + CommandWriter.current.martlet("store member replace \(number)")
+        case .repeatCommand: "remove the cause, and run the same command again"
+        case .restartForBuild: "for this one, run `martlet stop` and start it again"
         case .seeStatus: "see `martlet status`"
         case .startService(let role): "start it with `systemctl start martlet-\(role)`"
         case .askStore: "ask `martlet store status`"

@@ -28,6 +28,8 @@ struct FlagSourcesTests {
             first.commandLine = typed + (isGiven ? ["--config=/here/new"] : [])
             (first.config, first.kind) = (.init(file), .init(kind))
             first.remembered = RememberedFlags(flags: last + ["--config=/old"])
+            first.remembered.origins = Dictionary(
+                first.remembered.flags.map { ($0.name, .commandLine) }, uniquingKeysWith: { $1 })
             let merged = first.merged()
             #expect(merged.flags.starts(with: first.commandLine))
 
@@ -38,13 +40,71 @@ struct FlagSourcesTests {
             again.remembered = merged.remembered
             let order = isGiven ? [typed, file, kind, last] : [typed, kind, last, file]
             for result in [merged, restart.merged(), again.merged()] {
-                #expect(result.remembered == merged.remembered, "seed \(seed)")
+                #expect(
+                    Set(result.remembered.flags) == Set(merged.remembered.flags), "seed \(seed)")
                 for name in names {
                     let wanted = order.map { $0.values(of: name) }.first { !$0.isEmpty } ?? []
                     #expect(result.flags.values(of: name) == wanted, "seed \(seed)")
                 }
             }
         }
+    }
+
+    /// A model in which each setting has one value, which the latest change decides.
+    @Test(arguments: UInt64(1)...50)
+    func aSettingStaysUntilItIsChangedOrForgotten(seed: UInt64) {
+        var random = SeededRandom(seed: seed)
+        let names = ["disable", "api-port", "dns-upstream"]
+        var (saved, file) = (RememberedFlags(), [String: String]())
+        var (typed, values): (Set<String>, [String: String]) = ([], [:])
+        for round in 0..<30 {
+            let (name, value) = (names[random.below(names.count)], "\(round)")
+            var line: [GivenFlag] = round == 0 ? ["--config=/c"] : []
+            switch random.below(6) {
+            case 0:
+                line.append(GivenFlag(name: name, value: value))
+                values[name] = value
+                typed.insert(name)
+            case 1:
+                (file[name], values[name]) = (value, value)
+                typed.remove(name)
+            case 2:
+                file[name] = nil
+                if !typed.contains(name) { values[name] = nil }
+            case 3:
+                line.append(GivenFlag(name: "forget", value: name))
+                values[name] = file[name]
+                typed.remove(name)
+            case 4:
+                line.append("--config=/c")
+                values.merge(file) { $1 }
+                typed.subtract(file.keys)
+            default: break
+            }
+            var start = FlagSources(.up, commandLine: line, workingDirectory: "/")
+            start.config = .init(file.map { GivenFlag(name: $0, value: $1) })
+            start.remembered = saved
+            let merged = start.merged()
+            for name in names { #expect(merged.flags.value(of: name) == values[name], "\(round)") }
+            saved = merged.remembered
+        }
+    }
+
+    @Test func askingForKubernetesEndsAStoreAlone() {
+        for (flag, ends) in [
+            ("--nodes=1", true), ("--runtime=process", true), ("--nodes=0", false),
+        ] {
+            var local = sources(GivenFlag(written: flag))
+            local.remembered = RememberedFlags(flags: ["--store-only", "--plaintext"])
+            #expect(local.merged().flags.count == (ends ? 1 : 3), "\(flag)")
+        }
+    }
+
+    @Test func noTokenIsSaved() throws {
+        var all = sources("--config=/a", of: .agent)
+        all.config = .init(["--token=hidden", "--disable=dns"])
+        let text = String(decoding: try JoinCoding.encode(all.merged().remembered), as: UTF8.self)
+        #expect(text.contains("dns") && !text.contains("hidden"))
     }
 
     @Test func aliasesAndOppositesAreOneSetting() {
@@ -68,7 +128,10 @@ struct FlagSourcesTests {
         all.remembered.configFolder = "/project"
         all.config = .init(["--manifests=m"])
         #expect(all.merged().flags.value(of: "manifests") == "/project/m")
-        #expect(all.merged().remembered.flags == ["--plugin=/here/p", "--config=/a"])
+        #expect(
+            all.merged().remembered.flags == [
+                "--plugin=/here/p", "--manifests=/project/m", "--config=/a",
+            ])
     }
 
     @Test func aRejoinOutdatesHowTheFileJoins() {

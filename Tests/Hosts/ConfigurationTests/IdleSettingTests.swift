@@ -26,7 +26,9 @@ private func directory(last: [GivenFlag]? = nil) -> StoredHost {
     var (shape, random) = (ClusterShape(), SeededRandom(seed: 1))
     (shape.isStoreOnly, shape.nodeCount) = (true, 0)
     (stored.layoutFile, stored.hasLayout) = (.present(.new(shape, random: &random)), true)
-    stored.flagsFile = .present(RememberedFlags(flags: last))
+    var file = HostFile()
+    file.settings = RememberedFlags(flags: last)
+    stored.hostFile = .present(file)
     return stored
 }
 

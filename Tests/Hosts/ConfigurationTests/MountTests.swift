@@ -15,23 +15,21 @@ struct MountTests {
         #expect(problem.hasPrefix("/disk is gone") && problem.hasSuffix("--kind-config"))
     }
 
-    @Test(arguments: [false, true])
-    func mountsAreDroppedOnlyOnPurpose(isRestored: Bool) {
+    @Test func aRestoreDropsMountsOnlyOnPurpose() {
         let last: RememberedFlags = RememberedFlags(flags: [
             GivenFlag(name: "kind-mount", value: mount.description)
         ])
         func problem(_ change: (inout LocalOptions) -> Void) -> String? {
             var local = LocalOptions()
             change(&local)
-            return local.droppedMounts(after: last, isRestored: isRestored)
+            return local.droppedMounts(ofSaved: last)
         }
         let silent: String = problem { _ in } ?? ""
         #expect(silent.contains("extraMounts (/disk at /data)"))
-        #expect(silent.contains("--kind-config") == isRestored)
+        #expect(silent.contains("--kind-config"))
         #expect(problem { $0.mounts = [mount] } == nil)
         #expect(problem { $0.nodeNames = ["node-1"] } == nil)
-        #expect(problem { $0.forgotten = ["kind-mount"] } == nil)
         let none: RememberedFlags = RememberedFlags()
-        #expect(LocalOptions().droppedMounts(after: none, isRestored: isRestored) == nil)
+        #expect(LocalOptions().droppedMounts(ofSaved: none) == nil)
     }
 }

@@ -33,9 +33,10 @@ private struct Directory {
         var network = try stored.network
         network.proxyMode = wanted.kubernetes.network.proxyMode ?? network.proxyMode
         (stored.layoutFile, stored.hasLayout) = (.present(layout), true)
-        stored.networkFile = .present(network)
-        stored.runtimeFile = .present(try stored.runtime.applying(wanted.options.runtime))
-        stored.flagsFile = .present(wanted.remembered)
+        var file = HostFile()
+        (file.network, file.settings) = (network, wanted.remembered)
+        file.runtime = try stored.runtime.applying(wanted.runtime(over: stored, runsPods: true))
+        stored.hostFile = .present(file)
         return host
     }
 
@@ -53,7 +54,7 @@ struct DroppingTests {
         }
         _ = try start([mirror, "--proxy-mode=iptables", "--api-port=7443", "--registries=r"])
         let later = try start(["--registries=r"])
-        #expect(directory.mirrors == 0 && later.notes == [])
+        #expect(directory.mirrors == 0)
         #expect(later.specification.local?.apiPort == 6443)
         #expect(try directory.stored.network.proxyMode == .nftables)
         #expect(try directory.stored.runtime.registries == "/here/r")
@@ -70,10 +71,34 @@ struct DroppingTests {
         #expect(directory.mirrors == 0)
     }
 
+    @Test func anotherRuntimeTakesTheFormerOnesSettingsAlong() throws {
+        var directory = Directory()
+        try directory.start(mirror)
+        try directory.start("--runtime=process")
+        #expect(try directory.stored.runtime == RuntimeSettings(kind: .process))
+    }
+
+    @Test func theNodesOutlastTheirLineInAFile() throws {
+        var directory = Directory()
+        try directory.start(config: ["--nodes=3", "--runtime=process"])
+        try directory.start(config: [])
+        #expect(try directory.stored.layout.nodes.count == 3)
+        #expect(try directory.stored.runtime.kind == .process)
+    }
+
+    @Test(arguments: ["nodes", "runtime", "backup-every", "restore", "nonsense"])
+    func onlyASettingWithADefaultIsForgotten(name: String) {
+        var directory = Directory()
+        #expect(throws: FlagError.self) {
+            try directory.start(GivenFlag(name: "forget", value: name))
+        }
+    }
+
     @Test func whatAFlagGaveStaysUntilItIsForgotten() throws {
         var directory = Directory()
         try directory.start(mirror)
-        #expect(try directory.start(config: []).notes.count == 1)
+        try directory.start(config: [])
+        try directory.start("--runtime=containerd")
         #expect(directory.mirrors == 1)
         try directory.start("--forget=registry-mirror")
         #expect(directory.mirrors == 0)
@@ -90,8 +115,8 @@ struct SourceTests {
         ).values()
         let expected: [String: ([String], SettingSource)] = [
             "read-leases": (["true"], .commandLine), "archive": (["true"], .configFile),
-            "api-port": (["7443"], .kindFile), "disable": (["dns"], .lastStart),
-            "nodes": (["2"], .file("cluster.json")), "store-port": (["2379"], .byDefault),
+            "api-port": (["7443"], .kindFile), "disable": (["dns"], .saved),
+            "nodes": (["2"], .saved), "store-port": (["2379"], .byDefault),
         ]
         #expect(!values.contains { $0.name == "backup-remote" })
         for (name, (texts, source)) in expected {
@@ -142,8 +167,8 @@ struct NodeMatchingTests {
     @Test func theMiddleWorkerGoesAndComesBack() throws {
         var directory = Directory()
         try directory.start(kind: file(["", "web", "db"]))
-        // `martlet up` and a restore repeat no flags.
-        directory.stored.flagsFile = .absent
+        // A restore repeats no flags.
+        directory.stored.hostFile = .absent
         for _ in 1...2 {
             let host = try directory.start(kind: file(["", "db"]))
             #expect(host.specification.local?.labels == ["node-3": ["tier": "db"]])

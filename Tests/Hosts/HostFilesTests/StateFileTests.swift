@@ -13,17 +13,15 @@ struct StateFileTests {
     private func read(_ name: String) throws {
         switch name {
         case "cluster.json": _ = try directory.layOutNew(ClusterShape())
-        case "network.json": _ = try directory.load().network
-        case "runtime.json": _ = try directory.load().runtime
-        case "backup.json": _ = try directory.load().backups
         default: _ = try directory.load().joined
         }
     }
 
     @Test(
-        arguments: ["cluster.json", "network.json", "runtime.json", "backup.json", "host.json"],
+        arguments: ["cluster.json", "host.json"],
         [
-            "", "{", "[]", "{}", #"{"format":1}"#, #"{"format":99}"#, "folder", "link", "loop",
+            "", "{", "[]", "{}", #"{"format":2,"network":1}"#, #"{"format":99}"#, "folder", "link",
+            "loop",
             "pipe",
         ])
     func anUnreadableFileIsNamedAndKept(name: String, damage: String) throws {

@@ -44,7 +44,7 @@ struct StartDecisionTests {
         #expect(found == [.leave, .leave] + refusals)
     }
 
-    @Test func anEarlierReleaseIsJudgedByItsSavedFlags() {
+    @Test func withoutARecordTheSavedFlagsAreCompared() {
         let found = decide(isRecorded: false) { $0.remembered.add("--read-leases") }
         #expect(found == .needsRestart(["read-leases"]))
     }
@@ -68,7 +68,7 @@ struct MemberTests {
     @Test func onlyTheStoresMembersRun() {
         var random = SeededRandom(seed: 1)
         var layout = ClusterLayout.new(ClusterShape(isStoreOnly: true), random: &random)
-        func running() -> [String] { HostProcess.local(layout, isSimulated: false).map(\.name) }
+        func running() -> [String] { HostProcess.all(layout, nil, runtime: .process).map(\.name) }
         layout.noteMembers([
             Member(id: 1, name: "replica-1", peerURLs: [], clientURLs: [], isLearner: false),
             Member(

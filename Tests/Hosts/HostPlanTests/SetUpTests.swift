@@ -12,13 +12,16 @@ private func host(_ role: HostRole) -> HostSettings {
     HostSettings(HostIdentity(name: "a", role: role, address: address))
 }
 
-private func cluster(_ shape: ClusterShape = ClusterShape(), joined: HostSettings? = nil)
-    -> StoredHost
-{
+private func cluster(
+    _ shape: ClusterShape = ClusterShape(), joined: HostSettings? = nil,
+    runtime: RuntimeSettings.Kind? = .process
+) -> StoredHost {
     var (stored, random) = (StoredHost(empty: DataDirectory("/cluster")), SeededRandom(seed: 1))
     (stored.layoutFile, stored.hasLayout) = (.present(.new(shape, random: &random)), true)
-    stored.networkFile = .present(NetworkSettings())
-    if let joined { (stored.hostFile, stored.isJoined) = (.present(joined), true) }
+    var file = HostFile()
+    (file.network, file.member) = (NetworkSettings(), joined)
+    file.runtime = runtime.map { RuntimeSettings(kind: $0) }
+    (stored.hostFile, stored.isJoined) = (.present(file), joined != nil)
     return stored
 }
 
@@ -33,10 +36,6 @@ struct JoinedPlanTests {
         options.server = server
         #expect(
             try [empty, joined].map { try JoinedPlan(options, $0).way } == [.join(server), .resume])
-        #expect(
-            try [empty, joined].map { try JoinedPlan(options, $0).runtime.kind } == [
-                .containerd, nil,
-            ])
         options.rejoins = true
         #expect(
             try [empty, joined].map { try JoinedPlan(options, $0).way } == [.join(server), .rejoin])
@@ -85,7 +84,7 @@ struct LocalPlanTests {
         var shape = ClusterShape(nodeCount: 2)
         shape.keptNodes = ["node-1", "node-7"]
         var asked: [Int] = []
-        _ = try LocalPlan(plain, cluster(shape), isInOwnNamespaces: false)
+        _ = try LocalPlan(plain, cluster(shape))
             .network(over: cluster(shape), runtime: .process) {
                 asked.append($0)
                 return NetworkSettings()
@@ -93,26 +92,36 @@ struct LocalPlanTests {
         #expect(asked == [7])
     }
 
+    @Test func theFirstNodeGetsContainerdAndAnExistingRuntimeStays() throws {
+        func asked(_ stored: StoredHost, nodes: Int?) throws -> RuntimeSettings.Kind? {
+            var wanted = plain
+            wanted.local?.nodes = nodes
+            return try LocalPlan(wanted, stored).runtime(over: stored).kind
+        }
+        let (new, empty) = (StoredHost(empty: plain.directory), ClusterShape(nodeCount: 0))
+        #expect(try asked(new, nodes: nil) == .containerd && asked(new, nodes: 0) == nil)
+        #expect(try asked(cluster(empty, runtime: nil), nodes: 1) == .containerd)
+        #expect(try asked(cluster(), nodes: 2) == nil)
+    }
+
     @Test func onlyContainerdWithoutRootIsIsolatedUnasked() throws {
         for kind in RuntimeSettings.Kind.allCases {
-            var stored = cluster()
-            stored.runtimeFile = .present(RuntimeSettings(kind: kind))
-            let plan = try LocalPlan(plain, stored, isInOwnNamespaces: false)
+            let stored = cluster(runtime: kind)
+            let plan = try LocalPlan(plain, stored)
             #expect(try !plan.needsIsolation(stored, isRoot: true))
             #expect(try plan.needsIsolation(stored, isRoot: false) == (kind == .containerd))
         }
     }
 
     @Test func onceTheServersHaveAnsweredNoNodeIsTakenAway() throws {
-        var after = cluster(ClusterShape(nodeCount: 3))
-        after.runtimeFile = .present(RuntimeSettings(kind: .containerd))
+        let after = cluster(ClusterShape(nodeCount: 3), runtime: .containerd)
         func steps(hasServed: Bool, hasPods: Bool = false) throws -> [HostPlan.Step] {
             try HostPlan.undoing(from: cluster(), to: after, hasServed: hasServed, hasPods: hasPods)
                 .chains
                 .flatMap { $0 }
         }
-        let runtime = HostPlan.Step.write(.runtime(RuntimeSettings()))
-        #expect(try steps(hasServed: false) == [runtime, .write(.layout(cluster().layout))])
+        let runtime = HostPlan.Step.writeSettings(try cluster().file)
+        #expect(try steps(hasServed: false) == [.writeLayout(cluster().layout), runtime])
         #expect(try steps(hasServed: true) == [runtime])
         #expect(try steps(hasServed: true, hasPods: true) == [])
     }

@@ -117,23 +117,19 @@ struct ConvergenceTests {
     }
 
     /// The start fails at each of its writes in turn, then at a taken port, and then later.
-    @Test(arguments: 0...7)
+    @Test(arguments: 0...4)
     func aFailedStartLeavesTheSettingsAsTheyWere(point: Int) async throws {
         try await onThread {
             let host = FakeMachine()
             #expect(host.start(Wish(nodes: 2).flags) == .succeeded)
             func files() throws -> [String] {
-                // The process runtime may have a file or none.
-                try ["\(host.directory.load().runtime)"]
-                    + ["cluster", "network", "backup", "settings", "flags"].map {
-                        try Files.readTextIfPresent("\(host.folder.path)/\($0).json") ?? ""
-                    }
+                try ["cluster", "host"].map { try Files.loadText("\(host.folder.path)/\($0).json") }
             }
             let before = try files()
             host.state.withLock { state in
                 state.isRunning = false
-                if point < 6 { state.failsAt = state.steps + point }
-                if point == 6 { state.takenPort = 7443 }
+                if point < 3 { state.failsAt = state.steps + point }
+                if point == 3 { state.takenPort = 7443 }
             }
             let outcome = host.start(
                 ["--nodes=1", "--api-port=7443", "--runtime=simulated", "--history-retention=1h"],

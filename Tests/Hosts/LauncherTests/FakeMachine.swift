@@ -94,12 +94,14 @@ final class FakeMachine: ClusterAPI {
             asked, stored: directory.load(), facts: HostFacts()
         )
         .specification
-        let launcher = Launcher(wanted, on: machine)
+        let launcher = Launcher(wanted, on: machine) { _ in }
         if now.isRunning {
             try launcher.converge(from: try directory.runRecord.get())
             return
         }
-        let launch = try launcher.setUp(reportingTo: RunReporter(beginning: wanted))
+        let launch = try blockOn {
+            try await launcher.setUp(recordingIn: RunReporter(beginning: wanted) { _ in })
+        }
         guard serves else {
             launch.end()
             throw HostError("no server")
@@ -109,7 +111,7 @@ final class FakeMachine: ClusterAPI {
             for node in layout.nodes { state.nodes[node] = state.nodes[node] ?? [:] }
         }
         try launch.noteServing()
-        try launch.noteReady()
+        try launch.noteReady([])
         state.withLock { $0.isRunning = $0.steps < $0.killedAt }
         if try directory.runRecord.get()?.isConverged != true { throw HostError("broken") }
     }

@@ -9,16 +9,13 @@ struct SettingsAtStartTests {
     private let address = IPAddress(v4: 192 << 24 | 2 << 8 | 9)
 
     /// A directory in memory after a start with these options.
-    private func started(
-        _ options: HostOptions, from stored: StoredHost? = nil, forgetting: [String] = []
-    )
-        throws -> StoredHost
+    private func started(_ options: HostOptions, from stored: StoredHost? = nil) throws
+        -> StoredHost
     {
         var stored = stored ?? StoredHost(empty: DataDirectory("/cluster"))
-        for file in try SettingsAtStart(stored, options, forgetting: forgetting).localFiles {
-            if case .settingFlags(let flags) = file { stored.settingFlagsFile = .present(flags) }
-            if case .backups(let backups) = file { stored.backupFile = .present(backups) }
-        }
+        var file = try stored.file
+        try SettingsAtStart(stored, options).record(in: &file)
+        stored.hostFile = .present(file)
         stored.hasLayout = true
         return stored
     }
@@ -27,10 +24,10 @@ struct SettingsAtStartTests {
         var options = HostOptions(role: .server)
         options.backups.keep = 3
         var stored = try started(options)
-        var changed = try stored.backups
-        #expect(changed.keep == 3)
-        changed.keep = 7
-        stored.backupFile = .present(changed)
+        var changed = try stored.file
+        #expect(changed.backups?.keep == 3)
+        changed.backups?.keep = 7
+        stored.hostFile = .present(changed)
         #expect(try started(options, from: stored).backups.keep == 7)
         options.backups.keep = 4
         #expect(try started(options, from: stored).backups.keep == 4)
@@ -44,13 +41,5 @@ struct SettingsAtStartTests {
         #expect(
             try SettingsAtStart(started(options), options).optionsWithoutRepeats.apiAddress == .none
         )
-    }
-
-    @Test func aForgottenFlagCountsAsNewWhenItReturns() throws {
-        var options = HostOptions(role: .server)
-        options.apiAddress = address
-        let forgotten = try started(
-            HostOptions(role: .server), from: started(options), forgetting: ["api-address"])
-        #expect(try SettingsAtStart(forgotten, options).optionsWithoutRepeats.apiAddress == address)
     }
 }

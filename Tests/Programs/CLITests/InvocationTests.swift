@@ -90,6 +90,7 @@ struct InvocationTests {
         // These choose the directory, the process or a source, and are no settings.
         untried.subtract([
             "name", "data-dir", "config", "replica", "cluster-init", "describe-etcd-flags",
+            "kind-config", "forget",
         ])
         #expect(untried == [])
     }

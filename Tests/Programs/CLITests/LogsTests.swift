@@ -14,7 +14,9 @@ struct LogsTests {
         var (shape, random) = (ClusterShape(), SeededRandom(seed: 1))
         (shape.replicaCount, shape.nodeCount) = (1, 1)
         host.layoutFile = .present(ClusterLayout.new(shape, random: &random))
-        host.runtimeFile = .present(RuntimeSettings(kind: runtime))
+        var file = HostFile()
+        file.runtime = RuntimeSettings(kind: runtime)
+        host.hostFile = .present(file)
         return try ComponentLog.all(of: host, hasSupervisorLog: runtime == .containerd)
     }
 

@@ -1,4 +1,5 @@
 import Basics
+import CLI
 import Health
 import Raft
 import ReplicaCore

@@ -5,10 +5,10 @@ import HostFiles
 package struct HostSetting: Sendable {
     /// What becomes of a value when the next start does not state it.
     package enum Memory: Sendable, Equatable {
-        /// The flag is saved in `flags.json`, and a restart repeats it.
+        /// The flag is saved, and every later start repeats it.
         case repeated
-        /// This file of the data directory keeps the value.
-        case kept(in: String)
+        /// The directory keeps the value as a fact about the host, such as its number of nodes.
+        case kept
         /// The flag writes a setting of the whole cluster, which the store keeps.
         case cluster
         /// It holds for one start.
@@ -93,11 +93,9 @@ extension HostSetting {
     /// A running cluster takes a change without a restart.
     var live: HostSetting { with { $0.needsRestart = false } }
 
-    /// A file keeps the value, which `stored` returns as the texts of the flag.
-    func kept(in file: String, _ stored: @escaping @Sendable (StoredHost) throws -> [String])
-        -> HostSetting
-    {
-        with { ($0.memory, $0.keptTexts) = (.kept(in: file), stored) }
+    /// The directory keeps the value, which `stored` returns as the texts of the flag.
+    func kept(_ stored: @escaping @Sendable (StoredHost) throws -> [String]) -> HostSetting {
+        with { ($0.memory, $0.keptTexts) = (.kept, stored) }
     }
 
     /// Puts these settings under one heading of the help.

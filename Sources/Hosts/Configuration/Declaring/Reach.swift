@@ -16,7 +16,7 @@ package struct Reach: Sendable {
     static let joined: Reach = only(.server, .agent)
     static let hosts: Reach = only(.start, .up, .server, .agent)
 
-    // Every command takes these, because a supervisor of release 0.5 passes them to each child.
+    // Every command takes these, so that all hosts and processes can share a configuration file.
     static let shared: Reach = hosts.commands.union([.network]).shownOfAll
     static let sharedForNodes: Reach = hosts.commands.shownOfAll
     static let sharedForServers: Reach = servers.commands.shownOfAll

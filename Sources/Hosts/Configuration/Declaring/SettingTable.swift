@@ -28,6 +28,14 @@ package struct SettingTable: Sendable {
     /// The same for all flags that state one setting: aliases, and a switch and its opposite.
     func key(of flag: String) -> String { String((self[flag]?.name ?? flag).trimmingPrefix("no-")) }
 
+    /// Puts the values of these flags into a specification, which already has the defaults.
+    func apply(_ flags: [GivenFlag], to host: inout HostSpecification) throws(FlagError) {
+        for setting in settings {
+            let texts: [String] = setting.texts(in: flags)
+            if !texts.isEmpty { try setting.apply(texts, &host) }
+        }
+    }
+
     /// The same flags, with absolute paths.
     func anchoring(_ flags: [GivenFlag], in folder: String) -> [GivenFlag] {
         flags.map { flag in

@@ -2,17 +2,19 @@ package import HostFiles
 
 /// Where a setting's value comes from.
 package enum SettingSource: Sendable, Equatable {
-    case commandLine, configFile, kindFile, lastStart
-    /// This file of the data directory.
-    case file(String)
+    case commandLine, configFile, kindFile
+    /// The host's settings file.
+    case saved
+    /// An agent has it from its servers.
+    case servers
     case byDefault
 }
 
 /// All that is asked of one start of a host.
 ///
-/// Each setting comes whole from the first source that states it, so lists are replaced and never
-/// joined. The order is: the command line, a configuration file that it names, a kind file, the
-/// remembered flags, and a configuration file that those name.
+/// The command line wins over the configuration file, which wins over what the host has saved. A
+/// setting comes whole from one source, so lists are replaced and never joined. It stays until a
+/// source changes it, `--forget` names it, or the file that stated it no longer does.
 package struct FlagSources: Sendable {
     /// What a configuration file or a kind file says.
     package struct File: Sendable, Equatable {
@@ -23,6 +25,10 @@ package struct FlagSources: Sendable {
         package init(_ flags: [GivenFlag] = [], alsoStating names: Set<String> = []) {
             (self.flags, self.names) = (flags, flags.names.union(names))
         }
+
+        fileprivate func filter(_ isKept: (String) -> Bool) -> File {
+            File(flags.filter { isKept($0.name) }, alsoStating: names.filter(isKept))
+        }
     }
 
     package struct Merged: Sendable, Equatable {
@@ -30,7 +36,9 @@ package struct FlagSources: Sendable {
         package var flags: [GivenFlag] = []
         /// By `SettingTable.key`.
         var sources: [String: SettingSource] = [:]
-        /// What the next start repeats. A configuration file is read again instead.
+        /// The settings that return to their defaults.
+        var dropped: Set<String> = []
+        /// What the host saves for its next start.
         package var remembered: RememberedFlags = RememberedFlags()
     }
 
@@ -40,7 +48,7 @@ package struct FlagSources: Sendable {
     /// The contents of `configPath`.
     package var config: File = File()
     package var kind: File = File()
-    /// Empty for a command that repeats nothing.
+    /// Empty for a command that runs a single process, and for a restore.
     package var remembered: RememberedFlags = RememberedFlags()
     private let workingDirectory: String
 
@@ -54,59 +62,107 @@ package struct FlagSources: Sendable {
 
     /// The configuration file that holds.
     package var configPath: String? {
-        (isConfigGiven ? commandLine : remembered.flags).value(of: "config")
+        (isConfigGiven ? commandLine : saved.flags).value(of: "config")
     }
 
-    var hasKindFile: Bool { commandLine.names.contains("kind-config") }
+    package var forgotten: Set<String> { Set(commandLine.values(of: "forget").map(table.key)) }
 
     package func merged() -> Merged {
         var merged = Merged()
-        var repeated: [GivenFlag] = []
         func take(_ file: File, from source: SettingSource, in folder: String = workingDirectory) {
-            let new = table.anchoring(file.flags, in: folder)
+            merged.flags += table.anchoring(file.flags, in: folder)
                 .filter { merged.sources[table.key(of: $0.name)] == nil }
             merged.sources.merge(file.names.map { (table.key(of: $0), source) }) { old, _ in old }
-            merged.flags += new
-            if source != .configFile { repeated += new }
         }
-        take(File(commandLine), from: .commandLine)
-        if isConfigGiven { take(File(configFlags, alsoStating: config.names), from: .configFile) }
-        take(File(kind.flags), from: .kindFile)
-        // Only a store without Kubernetes can do without TLS.
-        let ended: Set<String> = merged.flags.names.contains("no-store-only") ? ["plaintext"] : []
-        take(File(remembered.without(outdatedByKindFile.union(ended)).flags), from: .lastStart)
         let folder: String = (isConfigGiven ? nil : remembered.configFolder) ?? workingDirectory
-        if !isConfigGiven { take(File(configFlags), from: .configFile, in: folder) }
+        take(File(commandLine), from: .commandLine)
+        take(config.filter(countsInConfig), from: .configFile, in: folder)
+        take(kind, from: .kindFile)
+        merged.dropped = forgotten.union(withdrawn).subtracting(merged.sources.keys)
+        if merged.flags.contains("--no-store-only")
+            || endsStoreOnly && merged.sources["store-only"] == nil
+        {
+            merged.dropped.formUnion(["store-only", "plaintext"])
+        }
+        let rest: RememberedFlags = saved.without(merged.dropped)
+        take(File(rest.flags), from: .saved)
 
-        merged.remembered = RememberedFlags(
-            flags: repeated.filter { table[$0.name]?.memory == .repeated })
-        merged.remembered.configFolder = configPath == nil ? nil : folder
+        merged.remembered.flags = merged.flags.filter { table[$0.name]?.memory == .repeated }
+        let stated: [String: RememberedFlags.Origin] = merged.sources
+            .filter { table[$0.key]?.memory != .once }.compactMapValues(\.origin)
+        merged.remembered.origins = (rest.origins ?? [:]).merging(stated) { $1 }
+        if configPath != nil {
+            (merged.remembered.configValues, merged.remembered.configFolder) = (
+                configValues, folder
+            )
+        }
         return merged
     }
 
-    /// Whether the configuration file's value for this flag does not count.
+    /// Whether another source states this key of the configuration file, which may then be blank.
     package func overridesConfig(_ name: String) -> Bool {
-        let above: [GivenFlag] =
-            commandLine + (isConfigGiven ? [] : remembered.without(outdatedByKindFile).flags)
-        return outdatedByRejoin.contains(name)
-            || above.contains { table.key(of: $0.name) == table.key(of: name) }
+        let key: String = table.key(of: name)
+        return commandLine.contains { table.key(of: $0.name) == key }
+            || !isConfigGiven && saved.origins?[key] ?? .configFile != .configFile
     }
 
-    private var configFlags: [GivenFlag] {
-        config.flags.filter { !outdatedByRejoin.contains($0.name) }
+    /// Whether the command line asks for Kubernetes, which cannot do without TLS either.
+    private var endsStoreOnly: Bool {
+        forgotten.contains("store-only") || commandLine.value(of: "nodes") ?? "0" != "0"
+            || !commandLine.names.isDisjoint(with: ["runtime", "manifests"])
     }
 
-    /// A kind file replaces what it states, and what its earlier version stated.
-    private var outdatedByKindFile: Set<String> {
-        guard hasKindFile else { return kind.names }
-        return kind.names.union((remembered.origins ?? [:]).filter { $0.value == .kindFile }.keys)
+    private var saved: RememberedFlags { remembered.without(forgotten) }
+
+    /// A file that is only read again does not take back what the command line has changed since.
+    /// A value that was edited in it is a later change, and counts.
+    private func countsInConfig(_ name: String) -> Bool {
+        let key: String = table.key(of: name)
+        if isOutdatedByCommandLine(key) { return false }
+        guard !isConfigGiven else { return true }
+        guard !kind.names.contains(key) else { return false }
+        let isEdited: Bool = remembered.configValues.map { $0[key] != configValues[key] } ?? false
+        return isEdited || !overridesConfig(name)
     }
 
-    /// With `--rejoin`, the command line says how to join, whatever the file said at first.
-    private var outdatedByRejoin: Set<String> {
-        guard commandLine.names.contains("rejoin") else { return [] }
-        let outdated: Set<String> = ["cluster-init", "restore", "as-copy"]
+    /// If the command line says how the host joins, what the file said at first does not count.
+    private func isOutdatedByCommandLine(_ key: String) -> Bool {
+        let typed: Set<String> = commandLine.names
         let tokens: Set<String> = ["token", "token-file"]
-        return commandLine.names.isDisjoint(with: tokens) ? outdated : outdated.union(tokens)
+        let founding: Set<String> = ["cluster-init", "restore", "as-copy"]
+        if !isConfigGiven, !typed.isDisjoint(with: ["cluster-init", "server"]) {
+            return founding.union(tokens).union(["server", "rejoin"]).contains(key)
+        }
+        guard typed.contains("rejoin") else { return false }
+        return founding.contains(key) || tokens.contains(key) && !typed.isDisjoint(with: tokens)
+    }
+
+    /// Without the settings that hold for one start, such as a token.
+    private var configValues: [String: [String]] {
+        var values: [String: [String]] = [:]
+        for name in config.names {
+            guard let setting: HostSetting = table[name], setting.memory != .once else { continue }
+            values[table.key(of: name)] = setting.texts(in: config.flags)
+        }
+        return values
+    }
+
+    /// The settings that came from a file, if this start has read that file or forgets it.
+    private var withdrawn: Set<String> {
+        var read: Set<RememberedFlags.Origin> = []
+        if configPath != nil || forgotten.contains("config") { read.insert(.configFile) }
+        if commandLine.names.contains("kind-config") { read.insert(.kindFile) }
+        return Set((remembered.origins ?? [:]).filter { read.contains($0.value) }.keys)
+    }
+}
+
+extension SettingSource {
+    fileprivate var origin: RememberedFlags.Origin? {
+        switch self {
+        case .commandLine: .commandLine
+        case .configFile: .configFile
+        case .kindFile: .kindFile
+        case .saved, .servers, .byDefault: nil
+        }
     }
 }

@@ -46,10 +46,10 @@ extension HostConfiguration {
     private func isCarriedOver(_ setting: HostSetting, as texts: [String]) -> Bool {
         let last: [GivenFlag] = (try? stored.remembered)?.flags ?? []
         switch sources[table.key(of: setting.name)] {
-        case .lastStart?, .kindFile?: return true
+        case .saved?, .kindFile?: return true
         case .configFile? where last.value(of: "config") == flags.value(of: "config"): return true
         default:
-            // A service repeats its command line, of which `flags.json` has only a part.
+            // A service repeats its command line, of which only a part is saved as flags.
             return setting.memory == .repeated ? setting.texts(in: last) == texts : stored.isJoined
         }
     }

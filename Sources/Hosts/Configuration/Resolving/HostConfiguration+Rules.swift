@@ -15,6 +15,10 @@ extension HostConfiguration {
     }
 
     func check(_ asked: FlagSources) throws(FlagError) {
+        try checkForgotten(asked.forgotten)
+        try refuse(
+            "--forget is for a whole host, and this runs a single process",
+            if: has("forget") && !asked.command.isLocal && !facts.runsJoinedHost)
         try checkShared(typed: asked.commandLine + asked.config.flags)
         switch asked.command {
         case .start, .up:
@@ -152,7 +156,7 @@ extension HostConfiguration {
 
     private func checkJoining() throws(FlagError) {
         try refuse(
-            "--runtime simulated is for `martlet up`", if: options.runtime.kind == .simulated)
+            "--runtime simulated is for a local cluster", if: options.runtime.kind == .simulated)
         try refuse("pass --token or --token-file, not both", if: has("token") && has("token-file"))
         try require("server", for: "rejoin")
     }
@@ -197,8 +201,9 @@ extension HostConfiguration {
                 "\(flag) does not go with --node; did you mean --node-name?", if: has("node"))
             try refuse("\(flag) needs --server", if: !has("server") && !stored.isJoined)
         }
-        if let configPath, !has("node"), !has("data-dir"), !facts.runsJoinedHost {
-            throw FlagError("\(configPath) must set server, and token or token-file")
-        }
+        guard facts.runsJoinedHost, !has("server"), !stored.isJoined else { return }
+        throw FlagError(
+            configPath.map { "\($0) must set server, and token or token-file" }
+                ?? "this host has not joined a cluster; pass --server and --token")
     }
 }

@@ -30,8 +30,6 @@ package struct HostConfiguration: Sendable {
     /// The flags that hold, with absolute paths.
     package let flags: [GivenFlag]
     package let facts: HostFacts
-    /// Remarks for the person who starts the host.
-    package private(set) var notes: [String] = []
 
     let command: HostCommandName
     let table: SettingTable
@@ -51,21 +49,20 @@ package struct HostConfiguration: Sendable {
         var host = HostSpecification(
             directory: stored.directory, local: asked.command.isLocal ? LocalOptions() : nil,
             options: HostOptions(role: asked.command == .agent ? .agent : .server))
-        for setting in asked.table.settings {
-            let stated: [String] = setting.texts(in: merged.flags)
-            let texts: [String] = stated.isEmpty ? setting.defaultTexts : stated
-            if !texts.isEmpty { try setting.apply(texts, &host) }
+        let isWholeHost: Bool = asked.command.isLocal || facts.runsJoinedHost
+        // A process that is started by hand has its host's settings, like a supervised one.
+        if !isWholeHost, !merged.flags.names.contains("store-endpoints") {
+            try SettingTable(try stored.command).apply(try stored.remembered.flags, to: &host)
         }
+        try asked.table.apply(merged.flags, to: &host)
         host.remembered = merged.remembered
         var result = HostConfiguration(
             specification: host, flags: merged.flags, facts: facts, command: asked.command,
             table: asked.table, sources: merged.sources, stored: stored)
         try result.check(asked)
         result.addFacts(for: asked.command)
-        if asked.command == .start { try result.completeStart(kind: asked.kind) }
-        if asked.command.isLocal || facts.runsJoinedHost {
-            result.notes = try result.dropWhatFilesNoLongerState(asked)
-        }
+        if asked.command.isLocal { try result.completeLocal(asked) }
+        if isWholeHost { try result.reset(merged.dropped) }
         if result.specification.options.restore != nil {
             let name: String? = result.settingForKubernetes
             result.specification.local?.settingForKubernetes = name
@@ -86,17 +83,18 @@ package struct HostConfiguration: Sendable {
                 !servers.isEmpty
             {
                 let all: [String] = Set(stated.commaSeparated + servers).sorted()
-                return Value(name: setting.name, texts: all, source: .file("host.json"))
+                return Value(name: setting.name, texts: all, source: .servers)
             }
             if !stated.isEmpty, let source = sources[table.key(of: setting.name)] {
                 return Value(name: setting.name, texts: stated, source: source)
             }
-            if case .kept(let file) = setting.memory, stored.hasLayout,
-                let kept: [String] = try setting.keptTexts?(stored), !kept.isEmpty
+            if stored.hasLayout, let kept: [String] = try setting.keptTexts?(stored), !kept.isEmpty
             {
-                return Value(name: setting.name, texts: kept, source: .file(file))
+                return Value(name: setting.name, texts: kept, source: .saved)
             }
-            return Value(name: setting.name, texts: setting.defaultTexts, source: .byDefault)
+            return Value(
+                name: setting.name, texts: setting.defaultText.map { [$0] } ?? [],
+                source: .byDefault)
         }
     }
 
@@ -116,29 +114,25 @@ package struct HostConfiguration: Sendable {
         specification.options.restore = restore
     }
 
-    /// Adds what only `martlet start` decides.
-    private mutating func completeStart(kind: FlagSources.File) throws {
+    /// Adds what follows for a local cluster from a kind file and from the last start.
+    private mutating func completeLocal(_ asked: FlagSources) throws {
         var local: LocalOptions = specification.local ?? LocalOptions()
-        let forgotten: [String] = flags.values(of: "forget")
-        if !forgotten.isEmpty { local.forgotten = forgotten }
-        if forgotten.contains("store-only"), !local.isStoreOnly { local.endsStoreOnly = true }
-        if !stored.hasLayout, specification.options.restore == nil, !local.isStoreOnly,
-            local.nodes != 0, specification.options.runtime.kind == nil
-        {
-            specification.options.runtime.kind = .containerd
-        }
+        if asked.forgotten.contains("store-only"), !local.isStoreOnly { local.endsStoreOnly = true }
         local.formerLabels = NodeLabel.remembered(in: try stored.remembered)
-        local.nodeNames = kind.flags.value(of: "nodes").flatMap { Int($0) }
+        local.nodeNames = asked.kind.flags.value(of: "nodes").flatMap { Int($0) }
             .map { ClusterLayout.nodeNames(count: $0) }
         specification.local = local
         guard stored.hasLayout, local.nodeNames != nil, specification.options.restore == nil else {
             return
         }
-        specification.matchKindNodes(
-            among: try stored.layout.nodes, labels: try stored.kindLabels())
+        let layout: ClusterLayout = try stored.layout
+        specification.matchKindNodes(among: layout.nodes, labels: layout.kindLabels ?? [:])
     }
 }
 
-extension HostSetting {
-    fileprivate var defaultTexts: [String] { defaultText.map { [$0] } ?? [] }
+extension StoredHost {
+    /// The command that starts this host.
+    package var command: HostCommandName {
+        get throws { try joined.map { $0.identity.role == .agent ? .agent : .server } ?? .start }
+    }
 }

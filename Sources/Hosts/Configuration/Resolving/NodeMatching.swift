@@ -1,4 +1,4 @@
-package import HostFiles
+import HostFiles
 
 /// Decides which of a cluster's nodes each entry of a kind file stands for. The entries have no
 /// names, but a node's volumes go with its name.
@@ -69,12 +69,5 @@ extension HostSpecification {
             label.node = renamed[label.node] ?? label.node
             return GivenFlag(name: flag.name, value: label.description)
         }
-    }
-}
-
-extension StoredHost {
-    /// The labels that a kind file has last given the nodes. Release 0.6 kept them only as flags.
-    package func kindLabels() throws -> [String: NodeMatching.Labels] {
-        try layout.kindLabels ?? NodeLabel.remembered(in: try remembered)
     }
 }

@@ -15,9 +15,7 @@ extension HostSpecification {
 
     /// Holds the value in a child's environment, which only its user can read.
     package static let variable: String = "MARTLET_SPECIFICATION"
-    /// Ends a supervised child's command line. A program of release 0.5 refuses it, and would
-    /// otherwise ignore the variable and run with its defaults, such as no audit log.
-    package static let marker: String = "--needs-release-0.6"
+
     private static let formatVersion: Int = 1
     /// Linux allows no longer variable.
     private static let variableBytesMax: Int = 131_071

@@ -41,6 +41,16 @@ package struct HostSpecification: Codable, Sendable, Equatable {
             || options.backups.namesRepository || options.restore?.passwordPath != nil
     }
 
+    /// What is asked of the runtime. A host that is about to run its first pods gets containerd.
+    package func runtime(over stored: StoredHost, runsPods: Bool) throws -> RuntimeSettings.Request
+    {
+        var request: RuntimeSettings.Request = options.runtime
+        if runsPods, request.kind == nil, try stored.file.runtime == nil {
+            request.kind = .containerd
+        }
+        return request
+    }
+
     /// The shape of a local cluster whose directory has this layout, or none yet.
     package func shape(over layout: ClusterLayout?) -> ClusterShape {
         let local: LocalOptions = local ?? LocalOptions()

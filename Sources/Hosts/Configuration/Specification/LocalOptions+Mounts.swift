@@ -12,29 +12,24 @@ extension LocalOptions {
     {
         for mount in mounts ?? [] where try nodes.contains(mount.node) && !exists(mount.hostPath) {
             return "\(mount.hostPath) is gone, which \(mount.node) has as the extra mount"
-                + " \(mount.containerPath); bring it back, or give `martlet start` a kind file"
+                + " \(mount.containerPath); bring it back, or give a kind file"
                 + " without that mount in --kind-config"
         }
         return nil
     }
 
-    /// An error message if the last start had mounts, and this one says nothing about them.
-    ///
-    /// - Parameter isRestored: whether `last` comes from a backup, which alone must not give pods
-    ///   any folder of this machine.
-    package func droppedMounts(after last: RememberedFlags, isRestored: Bool) -> String? {
-        let former: [NodeMount] = last.flags.values(of: Self.mountFlag).compactMap { NodeMount($0) }
-        let hasKindFile: Bool = nodeNames != nil
-        guard let first: NodeMount = former.first, mounts == nil, !hasKindFile,
-            forgotten?.contains(Self.mountFlag) != true
-        else { return nil }
-        let more: String = former.count > 1 ? ", and \(former.count - 1) more" : ""
-        let shown: String = "extraMounts (\(first.hostPath) at \(first.containerPath)\(more))"
-        guard isRestored else {
-            return "the cluster has \(shown), which this command would drop; run `martlet start`"
+    /// An error message if a restored cluster had mounts, and this start says nothing about them.
+    /// A backup alone must not give pods any folder of this machine.
+    package func droppedMounts(ofSaved saved: RememberedFlags) -> String? {
+        let former: [NodeMount] = saved.flags.values(of: Self.mountFlag).compactMap {
+            NodeMount($0)
         }
-        return "nothing is restored: the saved cluster had \(shown), which a backup does not bring"
-            + " back; run `martlet start` with the same flags and --kind-config FILE. A kind file"
-            + " without extraMounts goes on without them"
+        guard let first: NodeMount = former.first, mounts == nil, nodeNames == nil else {
+            return nil
+        }
+        let more: String = former.count > 1 ? ", and \(former.count - 1) more" : ""
+        return "nothing is restored: the saved cluster had extraMounts (\(first.hostPath) at"
+            + " \(first.containerPath)\(more)), which a backup does not bring back; restore it with"
+            + " --kind-config FILE. A kind file without extraMounts goes on without them"
     }
 }

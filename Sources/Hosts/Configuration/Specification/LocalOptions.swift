@@ -19,12 +19,10 @@ package struct LocalOptions: Codable, Sendable, Equatable {
     package var published: [PublishedPort] = []
     /// By the node's name. It may name nodes that the cluster no longer has.
     package var labels: [String: [String: String]] = [:]
-    /// Those of the last start. `martlet start` removes the ones that `labels` lacks.
+    /// Those of the last start. A start removes the ones that `labels` lacks.
     package var formerLabels: [String: [String: String]]?
     /// It may name nodes that the cluster no longer has.
     package var mounts: [NodeMount]?
-    /// The values of `--forget`.
-    package var forgotten: [String]?
     /// For a restore: a setting that was given and needs Kubernetes, which the source may lack.
     package var settingForKubernetes: String?
     /// Whether this start makes a Kubernetes cluster of a store that has never been one.

@@ -24,7 +24,7 @@ extension HostSetting {
         HostSetting(
             "secrets-encryption", \.kubernetes.access.encryptsSecrets, .toggle,
             "Encrypt Secrets in the store. Stays on for the data directory."
-        ).kept(in: "pki/secrets.keys") { $0.hasSecretsKey ? ["true"] : [] },
+        ).kept { $0.hasSecretsKey ? ["true"] : [] },
     ]
 
     /// Most of these have kube-apiserver's names.

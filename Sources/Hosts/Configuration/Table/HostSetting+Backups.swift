@@ -12,7 +12,7 @@ extension HostSetting {
             .seconds(zero: "0") { " is 0 or a time such as 30m, 6h or 1d, not \($0)" }
                 .named("duration"),
             "Time between backups, such as 1h; 0 takes none. (default: --snapshot-every, or 6h; 1h"
-                + " for a repository; `martlet up` takes none until it is given a --backup flag)"
+                + " for a repository; a local cluster takes none until it is given a --backup flag)"
         ).memory(.cluster),
         HostSetting(
             "backup-keep", \.options.backups.keep, .integer(1...Int.max) { _ in " is at least 1" },
@@ -21,7 +21,7 @@ extension HostSetting {
         HostSetting(
             "backup-dir", \.options.backups.folder, .path,
             "Directory for scheduled backups. (default: DATA-DIR/backups)"
-        ).kept(in: "backup.json") { [try $0.backups.folder].compactMap { $0 } },
+        ).kept { [try $0.backups.folder].compactMap { $0 } },
         HostSetting(
             "backup-volumes", \.options.backups.hasVolumes, .invertible,
             "Whether backups hold the local volumes of all nodes."

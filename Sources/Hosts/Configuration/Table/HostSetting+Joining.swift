@@ -18,7 +18,7 @@ extension HostSetting {
         HostSetting(
             "tls-san", \.options.tlsNames, .list(tlsNames),
             "Further name or address for the API's certificate; repeatable."
-        ).needs(.controlPlane),
+        ).needs(.controlPlane).kept { try $0.joined?.tlsNames ?? [] },
         HostSetting(
             "api-address", \.options.apiAddress,
             FlagSyntax<IPAddress?>.one(apiAddress) { " is an IPv4 unicast address, not \($0)" }
@@ -47,7 +47,7 @@ extension HostSetting {
             "server", \.options.server,
             .one({ ServerAddress(url: $0) }) { " is https://HOST[:PORT], not \($0)" }.named("url"),
             "Join through this server: https://HOST:6443."
-        ).kept(in: "host.json") { [try $0.joined?.server?.description].compactMap { $0 } },
+        ).kept { [try $0.joined?.server?.description].compactMap { $0 } },
         HostSetting(
             "token", \.options.token, .text,
             "Token from `martlet token create`. By default from MARTLET_TOKEN."
@@ -60,7 +60,7 @@ extension HostSetting {
         ).memory(.once),
         HostSetting(
             "node-name", \.options.name, .text, "Name of the node. By default the host name."
-        ).kept(in: "host.json") { [try $0.joined?.identity.name].compactMap { $0 } },
+        ).kept { [try $0.joined?.identity.name].compactMap { $0 } },
         HostSetting(
             "node-ip", \.options.nodeAddresses, .checked(nodeAddresses),
             "IPv4 address at which other hosts reach this one, or V4,V6. By default detected."
@@ -96,10 +96,10 @@ extension HostSetting {
         ).of(.only(.server)).memory(.once),
         HostSetting(
             "data-dir", .folder,
-            "Data directory. By default /var/lib/martlet on a joined host, else .martlet."
+            "Data directory. By default /var/lib/martlet."
         ).of(.only(.agent)).memory(.once),
         HostSetting("data-dir", .folder, "Data directory of the cluster.")
-            .of(.only(.network)).byDefault(".martlet").memory(.once),
+            .of(.only(.network)).memory(.once),
         HostSetting("replica", FlagSyntax<Int>.integer, "Number of the replica to run.")
             .of(.only(.server)).memory(.once),
         HostSetting(

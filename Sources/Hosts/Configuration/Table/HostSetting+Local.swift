@@ -15,11 +15,11 @@ extension HostSetting {
         HostSetting(
             "kind-config", .text.named("file"),
             "Take the name, nodes, labels and ports from a file of kind; - for standard input."
-        ).of(.only(.start)).memory(.once).needs(.supervisor),
+        ).of(.local).memory(.once).needs(.supervisor),
         HostSetting(
             "forget", .texts.named("flag"),
-            "Drop a remembered variable, or a flag named without dashes; repeatable."
-        ).of(.only(.start)).memory(.once),
+            "Return a setting, named without dashes, or a variable to its default; repeatable."
+        ).of(.hosts).memory(.once),
         HostSetting("data-dir", .folder, "Keep the cluster in this folder, without a name.")
             .of(.local).memory(.once),
         HostSetting(
@@ -30,14 +30,14 @@ extension HostSetting {
             },
             "Number of nodes: up to 64, or 5000 simulated ones. Defaults to the current number, or"
                 + " 1 for a new cluster."
-        ).of(.local).needs(.supervisor).kept(in: "cluster.json") {
+        ).of(.local).needs(.supervisor).kept {
             [String(try $0.layout.nodes.count)]
         },
         HostSetting(
             "replicas", \.localOptions.replicas, .integer,
             "Number of replicas (servers, with --store-endpoints): 1, 3 or 5. Defaults to the"
                 + " current number, or 3 for a new cluster."
-        ).of(.local).kept(in: "cluster.json") { [String(try $0.layout.replicas.count)] },
+        ).of(.local).kept { [String(try $0.layout.replicas.count)] },
     ]
 
     private static let runtime: [HostSetting] = [
@@ -47,20 +47,19 @@ extension HostSetting {
                 " is containerd, process, cri or simulated, not \($0)"
             },
             "Container runtime: containerd, process (runs the host's programs, without images),"
-                + " cri, or simulated (pods only become ready). Remembered in the data directory. A"
-                + " new cluster gets process under `martlet up`, and otherwise containerd."
-        ).kept(in: "runtime.json") { [try $0.runtime.kind.rawValue] },
+                + " cri, or simulated (pods only become ready). A new cluster gets containerd."
+        ).kept { [try $0.runtime.kind.rawValue] },
         HostSetting(
             "container-runtime-endpoint", \.options.runtime.socketPath,
             .one(socketPath) { " is unix:///PATH, not \($0.trimmingPrefix("unix://"))" }.named(
                 "url"),
             "With --runtime cri: the socket, as unix:///PATH."
-        ).kept(in: "runtime.json") { [try $0.runtime.socketPath].filter { !$0.isEmpty } },
+        ).kept { [try $0.runtime.socketPath].filter { !$0.isEmpty } },
         HostSetting(
             "write-cni-config", \.options.runtime.cniFolder, .folder.named("dir"),
             "With --runtime cri: keep the pods' CNI configuration in the runtime's directory for"
                 + " it, usually /etc/cni/net.d."
-        ).kept(in: "runtime.json") { [try $0.runtime.cniFolder].compactMap { $0 } },
+        ).kept { [try $0.runtime.cniFolder].compactMap { $0 } },
         HostSetting(
             "registry-mirror", \.options.runtime.mirrors,
             FlagSyntax<RegistryMirror>.one({ RegistryMirror($0) }) {
@@ -68,11 +67,11 @@ extension HostSetting {
             }.named("host=url").each,
             "Pull the images of HOST from URL instead, which may end in /v2/PROJECT. Repeatable;"
                 + " tried in order."
-        ).kept(in: "runtime.json") { try $0.runtime.mirrors.map(\.description) },
+        ).kept { try $0.runtime.mirrors.map(\.description) },
         HostSetting(
             "registries", \.options.runtime.registries, .folder.named("file"),
             "Mirrors, logins and certificates for registries, as in k3s's registries.yaml."
-        ).kept(in: "runtime.json") { [try $0.runtime.registries].compactMap { $0 } },
+        ).kept { [try $0.runtime.registries].compactMap { $0 } },
     ].map { $0.of(.hosts).needs(.supervisor) }
 
     private static let isolation: [HostSetting] = [
@@ -80,7 +79,7 @@ extension HostSetting {
             "isolated", \.localOptions.isIsolated, .toggle,
             "Run a new cluster in its own user, mount and network namespaces, from now on. Without"
                 + " root, --runtime containerd always does."
-        ).kept(in: "namespaces/isolated.json") { $0.isIsolated ? ["true"] : [] },
+        ).kept { $0.isIsolated ? ["true"] : [] },
         HostSetting(
             "publish", \.localOptions.published,
             .list(publishedPorts).named("[address:]host-port:port[/udp]"),
@@ -108,7 +107,7 @@ extension HostSetting {
         HostSetting(
             "no-store-only", \.localOptions.endsStoreOnly, .toggle,
             "A store runs without Kubernetes from --store-only until --no-store-only."
-        ).kept(in: "cluster.json") { try $0.layout.isStoreOnly ? [] : ["true"] },
+        ).kept { try $0.layout.isStoreOnly ? [] : ["true"] },
         HostSetting(
             "plaintext", \.localOptions.isPlaintext, .toggle,
             "Disable TLS on the store ports; requires --store-only."),

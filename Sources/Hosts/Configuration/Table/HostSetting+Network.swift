@@ -16,7 +16,7 @@ extension HostSetting {
                 ipv6: (IPv6Ranges.serviceRange, "/64 to /124")),
             "Range of Service addresses, fixed at the first start. Usually 10.96.0.0/16."
                 + " For dual stack, V4,V6."
-        ).needs(.supervisor).kept(in: "network.json") { [try $0.network.serviceCIDR] },
+        ).needs(.supervisor).kept { [try $0.network.serviceCIDR] },
         HostSetting(
             "cluster-cidr", \.kubernetes.network.clusterRanges,
             ranges(
@@ -24,14 +24,14 @@ extension HostSetting {
                 ipv6: (IPv6Ranges.clusterRange, "/32 to /63")),
             "Range of pod addresses; each node gets a /24. Usually 10.244.0.0/16."
                 + " For dual stack, V4,V6; each node also gets a /64."
-        ).needs(.supervisor).kept(in: "network.json") {
+        ).needs(.supervisor).kept {
             [try $0.network.clusterRanges.map(\.description).joined(separator: ",")]
         },
         HostSetting(
             "proxy-mode", \.kubernetes.network.proxyMode,
             .one(ProxyMode.init) { " \($0) is not nftables, iptables or ipvs" },
             "How Services are routed: nftables (the default), iptables or ipvs."
-        ).needs(.supervisor, .network).kept(in: "network.json") {
+        ).needs(.supervisor, .network).kept {
             [try $0.network.proxyMode.rawValue]
         },
         HostSetting(

@@ -27,7 +27,7 @@ extension HostSetting {
     private static let configuration: [HostSetting] = [
         HostSetting(
             "config", .file,
-            "YAML file whose keys are flags, except those that only `martlet start` has."),
+            "YAML file whose keys are flags. Later starts read it again."),
         HostSetting(
             "log-level", \.kubernetes.log.level,
             .one(LogOptions.level(named:)) { " is info, warning or error, not \($0)" },

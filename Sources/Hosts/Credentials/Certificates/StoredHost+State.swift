@@ -5,13 +5,10 @@ extension StoredHost {
     /// but unreadable. It changes nothing. Blocking.
     package func requireReadableState() throws {
         let host: HostSettings? = try joined
-        _ = try runtime
         try Authorities.requireReadable(in: directory)
         guard hasLayout else { return }
         let layout: ClusterLayout = try self.layout
-        if host?.identity.role != .agent { _ = try backups }
         guard !layout.isStoreOnly, host?.isWitness != true else { return }
-        _ = try network
         try AccessKeys(directory: directory).requireReadable()
         // The replica of a joined server is needed even if its node cannot start.
         for node in layout.nodes.prefix(ClusterShape.agentsMax) where host == nil {

@@ -1,8 +1,8 @@
 import Basics
 import Host
 
-/// `DATA-DIR/backup.json`: this host's folder for backups, and its last-known copy of the
-/// cluster's schedule. Nil means the default.
+/// This host's folder for backups, and its last-known copy of the cluster's schedule. Nil means
+/// the default.
 package struct BackupSettings: Codable, Sendable, Equatable {
     /// What the flags ask for. Nil or empty keeps what is remembered.
     package struct Request: Codable, Sendable, Equatable {
@@ -28,9 +28,6 @@ package struct BackupSettings: Codable, Sendable, Equatable {
         }
     }
 
-    private static let formatVersion: Int64 = 1
-
-    private var format: Int64 = BackupSettings.formatVersion
     /// 0 turns the schedule off.
     package var everySeconds: UInt64?
     package var keep: Int?
@@ -45,7 +42,7 @@ package struct BackupSettings: Codable, Sendable, Equatable {
     package var repositoryKeepSeconds: UInt64?
 
     private enum CodingKeys: String, CodingKey {
-        case format, everySeconds, keep, folder, recipients, repository, password,
+        case everySeconds, keep, folder, recipients, repository, password,
             repositoryKeepSeconds
         case hasVolumes = "volumes"
         case isConsistent = "consistent"
@@ -57,15 +54,5 @@ package struct BackupSettings: Codable, Sendable, Equatable {
 
     package func folder(in directory: DataDirectory) -> String {
         folder ?? directory.path + "/backups"
-    }
-
-    static func file(in directory: DataDirectory) -> StateFile<BackupSettings> {
-        StateFile(decoding: directory.path + "/backup.json", formatMax: formatVersion)
-    }
-
-    package func write(to directory: DataDirectory) throws {
-        guard try Self.file(in: directory).get() ?? BackupSettings() != self else { return }
-        let bytes: Bytes = try JoinCoding.encode(self) + [0x0a]
-        try Files.save(directory.path + "/backup.json", bytes, mode: 0o600)
     }
 }

@@ -21,17 +21,23 @@ extension DataDirectory {
     /// The entries that hold keys, tokens or the cluster's data, as git matches them.
     private static let secretEntries: [String] = [
         "pki*", "kubeconfig", "replica-[0-9]*", "node-[0-9]*", "backups", "snapshots", "restoring",
-        "restoring-part", "repository-work", "flags.json", "backup.json", "settings.json", "up.log",
+        "restoring-part", "repository-work", "host.json", "up.log",
         "imported-images", "running.json",
     ]
 
     /// Keeps the keys out of a git repository around the directory. A `.gitignore` that is there
-    /// already stays.
+    /// already stays, but one of Martlet's gets the entries that it lacks.
     ///
     /// - Parameter wholly: false for a folder that also has files of the user's.
-    package func ignoreInGit(wholly: Bool = true) throws(HostError) {
-        guard !Files.exists(path + "/.gitignore") else { return }
-        let text: String = wholly ? "*\n" : Self.secretEntries.map { "/\($0)\n" }.joined()
+    package func ignoreInGit(wholly: Bool = true) throws {
+        let old: String? = try Files.readTextIfPresent(path + "/.gitignore")
+        var text: String = wholly ? "*\n" : Self.secretEntries.map { "/\($0)\n" }.joined()
+        if let old {
+            let lines = Set(old.split(separator: "\n"))
+            let missing: [String] = Self.secretEntries.filter { !lines.contains("/\($0)") }
+            guard old.hasPrefix("/pki*\n"), old.hasSuffix("\n"), !missing.isEmpty else { return }
+            text = old + missing.map { "/\($0)\n" }.joined()
+        }
         try Files.save(path + "/.gitignore", text: text, mode: 0o644)
     }
 }

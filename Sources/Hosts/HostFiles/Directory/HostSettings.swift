@@ -2,13 +2,11 @@ package import Basics
 package import Host
 package import PluginParameters
 
-/// `DATA-DIR/host.json`: what makes a directory one host of several. A join writes it last.
-package struct HostSettings: Codable, Sendable {
-    private static let formatVersion: Int64 = 1
+/// What makes a directory one host of several.
+package struct HostSettings: Codable, Sendable, Equatable {
     /// Pods reach the API through this port of their own host.
     package static let relayPort: UInt16 = 6444
 
-    private var format: Int64 = HostSettings.formatVersion
     package var identity: HostIdentity
     /// The last-known copy of the cluster's setting.
     package var podNetwork: PodNetworkMode = .vxlan
@@ -103,24 +101,9 @@ package struct HostSettings: Codable, Sendable {
             return reached
         }
     }
-
-    static func file(in directory: DataDirectory) -> StateFile<HostSettings> {
-        StateFile(decoding: directory.hostPath, formatMax: formatVersion)
-    }
-
-    package func write(to directory: DataDirectory) throws {
-        try Files.save(directory.hostPath, try JoinCoding.encode(self) + [0x0a], mode: 0o600)
-        try Files.syncFolder(of: directory.hostPath)
-    }
 }
 
 extension DataDirectory {
-    /// Where a joined host keeps its data unless it is told otherwise.
-    package static let hostDefault: String = "/var/lib/martlet"
-
-    package var hostPath: String { path + "/host.json" }
-    package var isJoinedHost: Bool { Files.isListed(hostPath) }
-
     /// Writes files that a server has sent into `pki`.
     package func install(_ files: [String: Bytes]) throws(HostError) {
         try Files.ensureDirectory(pkiPath, mode: 0o700)

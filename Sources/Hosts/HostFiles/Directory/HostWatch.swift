@@ -14,7 +14,7 @@ package struct HostWatch: Sendable {
     /// The present settings, or the last ones that could be read.
     package mutating func latest() -> HostSettings {
         if let bytes = try? Files.load(directory.hostPath), bytes != contents,
-            case .present(let read) = HostSettings.file(in: directory)
+            let read: HostSettings = try? directory.load().joined
         {
             (contents, host) = (bytes, read)
         }

@@ -1,13 +1,17 @@
 package import Basics
 import CMartlet
-import Documents
-package import Host
+import Host
 package import PluginParameters
 
-/// The cluster's address ranges, remembered in `DATA-DIR/network.json`.
-package struct NetworkSettings: Sendable, Hashable {
-    /// Of a dual-stack cluster. An IPv4 cluster has format 1.
-    private static let formatVersion: Int64 = 2
+/// The cluster's address ranges, and how its Services are routed.
+package struct NetworkSettings: Codable, Sendable, Hashable {
+    private enum CodingKeys: String, CodingKey {
+        case proxyMode, ipv6
+        case serviceRange = "serviceCIDR"
+        case clusterRange = "clusterCIDR"
+        case isClusterRangeFixed = "clusterCIDRFixed"
+    }
+
     package static let ipv6MTUMin: Int64 = 1_280
 
     /// Whether this process may create interfaces and packet rules.
@@ -15,7 +19,6 @@ package struct NetworkSettings: Sendable, Hashable {
     /// Whether `hostAddress` can exist.
     package static var hasHostAddress: Bool { isPrivileged && HostProgram.find("ip") != nil }
 
-    /// The defaults apply to a directory without the file, whose Services are in 10.96.0.0/16.
     package var serviceRange: IPNetwork = NetworkSettings.privateRange(96)
     package var clusterRange: IPNetwork = NetworkSettings.privateRange(244)
     /// A range that the user did not name is replaced when something else on the host uses it.
@@ -82,46 +85,17 @@ package struct NetworkSettings: Sendable, Hashable {
         return options.isEnabled(.dns) ? hostAddress : serviceRange.host(10)
     }
 
-    package static func path(in directory: DataDirectory) -> String {
-        directory.path + "/network.json"
-    }
-
-    static func file(in directory: DataDirectory) -> StateFile<NetworkSettings> {
-        StateFile(path(in: directory), formatMax: formatVersion) { try parse($0) }
-    }
-
-    private static func parse(_ json: JSON) throws -> NetworkSettings {
-        func field<Value>(_ key: String, _ parse: (String) -> Value?) throws(HostError) -> Value {
-            guard let value = json[key]?.stringValue.flatMap(parse) else {
-                throw HostError("bad \(key)")
-            }
-            return value
-        }
-        var settings = NetworkSettings()
-        settings.serviceRange = try field("serviceCIDR", NetworkOptions.serviceRange)
-        settings.clusterRange = try field("clusterCIDR", NetworkOptions.clusterRange)
-        settings.isClusterRangeFixed =
-            try json.optionalField("clusterCIDRFixed", \.boolValue) ?? false
-        settings.proxyMode = try field("proxyMode", ProxyMode.init)
-        if json["format"]?.intValue ?? 1 > 1 {
-            settings.ipv6 = IPv6Ranges(
-                service: try field("serviceCIDRv6", IPv6Ranges.serviceRange),
-                cluster: try field("clusterCIDRv6", IPv6Ranges.clusterRange))
-        }
-        return settings
-    }
-
-    package func write(to directory: DataDirectory) throws(HostError) {
-        var json: JSON = [
-            "format": .integer(ipv6 == nil ? 1 : Self.formatVersion),
-            "serviceCIDR": .string(serviceRange.description),
-            "clusterCIDR": .string(clusterRange.description),
-            "clusterCIDRFixed": .bool(isClusterRangeFixed),
-            "proxyMode": .string(proxyMode.rawValue),
+    /// Throws for a stored range that no flag could have given.
+    func check() throws(HostError) {
+        let accepted: [IPNetwork?] = [
+            NetworkOptions.serviceRange("\(serviceRange)"),
+            NetworkOptions.clusterRange("\(clusterRange)"),
+            ipv6.flatMap { IPv6Ranges.serviceRange("\($0.service)") },
+            ipv6.flatMap { IPv6Ranges.clusterRange("\($0.cluster)") },
         ]
-        json["serviceCIDRv6"] = ipv6.map { .string($0.service.description) }
-        json["clusterCIDRv6"] = ipv6.map { .string($0.cluster.description) }
-        try Files.save(Self.path(in: directory), json.bytes() + [0x0a], mode: 0o600)
+        guard accepted == [serviceRange, clusterRange, ipv6?.service, ipv6?.cluster] else {
+            throw HostError("the field network has an invalid range")
+        }
     }
 }
 

@@ -6,7 +6,7 @@ package struct RememberedEnvironment: Codable, Sendable, Equatable {
     private static let paths: [String] = [
         "PATH", "SSL_CERT_FILE", "SSL_CERT_DIR", "RCLONE_CONFIG", "AWS_CA_BUNDLE",
     ]
-    private static let names: [String] =
+    package static let names: [String] =
         paths + [
             "HTTP_PROXY", "HTTPS_PROXY", "NO_PROXY", "http_proxy", "https_proxy", "no_proxy",
             "MARTLET_NETWORK_MEMORY_MIB",

@@ -3,8 +3,8 @@ import Host
 /// `NODE/runtime-id.json`: the id that names a node's sandboxes, bridge, cgroups and runtime
 /// sockets.
 ///
-/// It begins as the cluster's id, which earlier releases used for this, and stays when a recovery
-/// or a rejoin changes that. A copy of the directory does not inherit it.
+/// It begins as the cluster's id, and stays when a recovery or a rejoin changes that.
+/// A copy of the directory does not inherit it.
 package struct RuntimeIdentity: Codable {
     private static let formatVersion: Int64 = 1
 

@@ -1,9 +1,7 @@
-import Documents
-package import Host
 package import PluginParameters
 
-/// The nodes' container runtime, remembered in `DATA-DIR/runtime.json`.
-package struct RuntimeSettings: Sendable, Hashable {
+/// The nodes' container runtime.
+package struct RuntimeSettings: Codable, Sendable, Hashable {
     package enum Kind: String, Codable, Sendable, CaseIterable {
         case containerd, process, cri, simulated
     }
@@ -19,7 +17,11 @@ package struct RuntimeSettings: Sendable, Hashable {
         package init() {}
     }
 
-    private static let formatVersion: Int64 = 1
+    private enum CodingKeys: String, CodingKey {
+        case cniFolder, mirrors, registries
+        case kind = "runtime"
+        case socketPath = "socket"
+    }
 
     package var kind: Kind = .process
     package var socketPath: String = ""
@@ -53,34 +55,5 @@ package struct RuntimeSettings: Sendable, Hashable {
         (request.kind, request.socketPath) = (kind, socketPath.isEmpty ? nil : socketPath)
         (request.cniFolder, request.mirrors, request.registries) = (cniFolder, mirrors, registries)
         return request
-    }
-
-    static func file(in directory: DataDirectory) -> StateFile<RuntimeSettings> {
-        StateFile(directory.path + "/runtime.json", formatMax: formatVersion, parse: parse)
-    }
-
-    private static func parse(_ json: JSON) throws -> RuntimeSettings {
-        let listed: [String] = try json.optionalField("mirrors", \.allStrings) ?? []
-        let mirrors: [RegistryMirror] = listed.compactMap { RegistryMirror($0) }
-        guard let kind = Kind(rawValue: json["runtime"]?.stringValue ?? ""),
-            mirrors.count == listed.count
-        else { throw HostError("bad runtime or mirrors") }
-        var settings = RuntimeSettings(
-            kind: kind, socketPath: try json.optionalField("socket", \.stringValue) ?? "",
-            cniFolder: try json.optionalField("cniFolder", \.stringValue), mirrors: mirrors)
-        settings.registries = try json.optionalField("registries", \.stringValue)
-        return settings
-    }
-
-    package func write(to directory: DataDirectory) throws(HostError) {
-        guard try Self.file(in: directory).get() ?? RuntimeSettings() != self else { return }
-        var json: JSON = [
-            "format": .integer(Self.formatVersion), "runtime": .string(kind.rawValue),
-            "socket": .string(socketPath),
-            "mirrors": .array(mirrors.map { .string($0.description) }),
-        ]
-        json["cniFolder"] = cniFolder.map(JSON.string)
-        json["registries"] = registries.map(JSON.string)
-        try Files.save(directory.path + "/runtime.json", json.bytes() + [0x0a], mode: 0o600)
     }
 }

@@ -1,7 +1,8 @@
-package import ClusterSettings
 package import Host
+import Migrations
+import Supervisor
 
-/// What the settings files of a data directory held when they were loaded.
+/// What the files of a data directory held when they were loaded.
 ///
 /// A process loads them once, and hands this value down. Each property throws if its file was
 /// unreadable, so a damaged file stops only what needs it.
@@ -9,20 +10,13 @@ package struct StoredHost: Sendable {
     package let directory: DataDirectory
     /// Whether this user sees a `cluster.json`, readable or not.
     package var hasLayout: Bool = false
-    /// The same for `host.json`.
     package var isJoined: Bool = false
     package var isIsolated: Bool = false
     package var hasSecretsKey: Bool = false
     package var hasKubeconfig: Bool = false
 
     package var layoutFile: StateFile<ClusterLayout> = .absent
-    package var hostFile: StateFile<HostSettings> = .absent
-    package var networkFile: StateFile<NetworkSettings> = .absent
-    package var runtimeFile: StateFile<RuntimeSettings> = .absent
-    package var backupFile: StateFile<BackupSettings> = .absent
-    package var flagsFile: StateFile<RememberedFlags> = .absent
-    /// Absent in a directory that has not followed a cluster's settings yet.
-    package var settingFlagsFile: StateFile<SettingFlags> = .absent
+    package var hostFile: StateFile<HostFile> = .absent
 
     /// A directory that holds nothing.
     package init(empty directory: DataDirectory) { self.directory = directory }
@@ -32,31 +26,33 @@ package struct StoredHost: Sendable {
         get throws(HostError) { try directory.layout(in: layoutFile) }
     }
 
+    package var file: HostFile {
+        get throws(HostError) { try hostFile.get() ?? HostFile() }
+    }
+
     /// Nil for a local cluster.
     package var joined: HostSettings? {
-        get throws(HostError) { try hostFile.get() }
+        get throws(HostError) { try file.member }
     }
 
     package var network: NetworkSettings {
-        get throws(HostError) { try networkFile.get() ?? NetworkSettings() }
+        get throws(HostError) { try file.network ?? NetworkSettings() }
     }
 
     package var runtime: RuntimeSettings {
-        get throws(HostError) { try runtimeFile.get() ?? RuntimeSettings() }
+        get throws(HostError) { try file.runtime ?? RuntimeSettings() }
     }
 
     package var backups: BackupSettings {
-        get throws(HostError) { try backupFile.get() ?? BackupSettings() }
+        get throws(HostError) { try file.backups ?? BackupSettings() }
     }
 
     package var remembered: RememberedFlags {
-        get throws(HostError) { try flagsFile.advising("delete it").get() ?? RememberedFlags() }
+        get throws(HostError) { try file.settings ?? RememberedFlags() }
     }
 
-    /// False only if `network.json` is absent.
-    package var hasNetwork: Bool {
-        if case .absent = networkFile { false } else { true }
-    }
+    /// Whether a start has chosen the address ranges.
+    package var hasNetwork: Bool { (try? file)?.network != nil }
 
     /// Whether a store is here that has never been a Kubernetes cluster. A cluster that last ran
     /// with `--store-only` still has its kubeconfig or its address ranges.
@@ -68,43 +64,31 @@ package struct StoredHost: Sendable {
     /// Throws if this is the directory of one host of several.
     package func requireNoJoinedHost() throws(HostError) {
         guard try joined != nil else { return }
-        throw HostError(
-            "\(directory.path) belongs to one host of several: start it with `martlet server`"
-                + " or `martlet agent`")
+        throw HostError("\(directory.path) belongs to one host of several", remedy: .startHost)
     }
 }
 
 extension DataDirectory {
     /// Marks a cluster that runs in namespaces of its own.
     package var isolationMarkPath: String { path + "/namespaces/isolated.json" }
+
     package var secretsKeyPath: String { pkiPath + "/secrets.keys" }
 
-    /// Reads all settings files.
+    /// Reads the layout and the settings, also those of an earlier release.
     package func load() -> StoredHost {
         var stored = StoredHost(empty: self)
         (stored.hasLayout, stored.isJoined) = (hasLayout, isJoinedHost)
         stored.isIsolated = Files.isListed(isolationMarkPath)
         stored.hasSecretsKey = Files.mayExist(secretsKeyPath)
         stored.hasKubeconfig = Files.mayExist(kubeconfigPath)
-        (stored.layoutFile, stored.hostFile) = (layoutFile, HostSettings.file(in: self))
-        stored.networkFile = NetworkSettings.file(in: self)
-        stored.runtimeFile = RuntimeSettings.file(in: self)
-        stored.backupFile = BackupSettings.file(in: self)
-        stored.flagsFile = RememberedFlags.file(in: self)
-        stored.settingFlagsFile = SettingFlags.file(in: self)
-        return stored
-    }
-
-    /// Changes `host.json` and returns what it then holds. Nil for a local cluster. Several
-    /// processes of a host do this, so they take turns, and an unchanged file is not written.
-    @discardableResult
-    package func updateHost(_ change: (inout HostSettings) throws -> Void) throws -> HostSettings? {
-        try FolderLock.replacing(hostPath) {
-            guard let old = try HostSettings.file(in: self).get() else { return nil }
-            var new: HostSettings = old
-            try change(&new)
-            if try JoinCoding.encode(new) != JoinCoding.encode(old) { try new.write(to: self) }
-            return new
+        stored.layoutFile = layoutFile
+        do {
+            let (file, old): (HostFile?, OldFiles?) = try readHostFile()
+            stored.hostFile = file.map(StateFile.present) ?? .absent
+            if let layout: ClusterLayout = old?.layout { stored.layoutFile = .present(layout) }
+        } catch {
+            stored.hostFile = .unreadable(error)
         }
+        return stored
     }
 }

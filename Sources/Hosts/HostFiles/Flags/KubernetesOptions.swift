@@ -1,4 +1,4 @@
-/// Settings of the Kubernetes components. `martlet up` passes them to every process it starts.
+/// Settings of the Kubernetes components. A supervisor passes them to every process it starts.
 package struct KubernetesOptions: Codable, Sendable, Equatable {
     /// A part of the cluster that `--disable` turns off.
     package enum Component: String, Codable, Sendable, CaseIterable {

@@ -1,7 +1,7 @@
 package import HostFiles
 
 extension HostPlan {
-    /// The steps that put a local cluster's settings back after a start that never became ready.
+    /// The steps that put a host's settings back after a start that never became ready.
     ///
     /// Once the servers have answered, the store may hold objects of the new nodes and ranges, so
     /// only the settings that can have failed a node go back. A new cluster keeps its files, and so
@@ -11,25 +11,21 @@ extension HostPlan {
     package static func undoing(
         from before: StoredHost, to after: StoredHost, hasServed: Bool, hasPods: Bool
     ) throws -> HostPlan {
-        guard before.hasLayout,
-            try before.layout.isStoreOnly == after.layout.isStoreOnly
-        else { return HostPlan() }
-        var files: [SettingsFile] = []
-        if try !hasPods && before.runtime != after.runtime {
-            files.append(.runtime(try before.runtime))
+        guard before.hasLayout, try before.layout.isStoreOnly == after.layout.isStoreOnly else {
+            return HostPlan()
         }
-        var network: NetworkSettings = try hasServed ? after.network : before.network
-        network.proxyMode = try before.network.proxyMode
-        if try before.hasNetwork && network != after.network { files.append(.network(network)) }
-        if !hasServed {
-            if try before.layout != after.layout { files.append(.layout(try before.layout)) }
-            if try before.backups != after.backups { files.append(.backups(try before.backups)) }
-            if let flags = try before.settingFlagsFile.get(),
-                try flags != after.settingFlagsFile.get()
-            {
-                files.append(.settingFlags(flags))
-            }
+        let old: HostFile = try before.file
+        var file: HostFile = try after.file
+        var steps: [Step] = []
+        if !hasPods { file.runtime = old.runtime }
+        if let mode = old.network?.proxyMode { file.network?.proxyMode = mode }
+        // The other hosts may already know a joined host's new address, and have its settings.
+        if !hasServed, file.member == nil {
+            file.network = old.network ?? file.network
+            (file.backups, file.clusterSettings) = (old.backups, old.clusterSettings)
+            if try before.layout != after.layout { steps.append(.writeLayout(try before.layout)) }
         }
-        return HostPlan(chains: files.map { [.write($0)] })
+        if try file != after.file { steps.append(.writeSettings(file)) }
+        return HostPlan(chains: steps.map { [$0] })
     }
 }

@@ -33,13 +33,6 @@ package struct JoinedPlan: Sendable {
         return options.server.map(Way.join) ?? .found
     }
 
-    /// What is asked of the runtime. A new host gets containerd, unless it runs no pods.
-    package var runtime: RuntimeSettings.Request {
-        var request: RuntimeSettings.Request = options.runtime
-        if isNew, request.kind == nil { request.kind = options.isWitness ? .process : .containerd }
-        return request
-    }
-
     /// The stored settings with the flags applied. A new host gets this name and address. Throws
     /// for a change that an existing host cannot make.
     package func settings(hostName: String, address: IPAddress) throws(HostError) -> HostSettings {

@@ -12,20 +12,13 @@ package struct LocalPlan: Sendable {
 
     private var local: LocalOptions { specification.local ?? LocalOptions() }
     private var asked: NetworkOptions { specification.kubernetes.network }
-    private var runtimeKind: RuntimeSettings.Kind? { specification.options.runtime.kind }
 
-    /// - Parameter isInOwnNamespaces: whether this is the supervisor of an isolated cluster.
-    package init(_ wanted: HostSpecification, _ hostFiles: StoredHost, isInOwnNamespaces: Bool)
-        throws(HostError)
-    {
+    package init(_ wanted: HostSpecification, _ hostFiles: StoredHost) throws(HostError) {
         try hostFiles.requireNoJoinedHost()
         // A restore removes the layout that an interrupted one has left, and refuses any other.
         let isRestored: Bool = wanted.options.restore != nil
         shape = wanted.shape(over: hostFiles.hasLayout && !isRestored ? try hostFiles.layout : nil)
         specification = wanted
-        if isInOwnNamespaces, !hostFiles.hasLayout, !isRestored {
-            specification.options.runtime.kind = .containerd
-        }
     }
 
     /// Takes the shape of a restored cluster, as far as no flag states it.
@@ -54,6 +47,13 @@ package struct LocalPlan: Sendable {
         specification.local?.isStoreOnly = true
         specification.remembered.add("--store-only")
         return true
+    }
+
+    /// What is asked of the runtime.
+    package func runtime(over hostFiles: StoredHost) throws -> RuntimeSettings.Request {
+        let staysStore: Bool = try hostFiles.holdsOnlyAStore() && !specification.addsKubernetes
+        let runsPods: Bool = shape.nodeCount > 0 && !staysStore || local.isIsolated
+        return try specification.runtime(over: hostFiles, runsPods: runsPods)
     }
 
     /// Throws unless this runtime can run the nodes.
@@ -114,9 +114,12 @@ package struct LocalPlan: Sendable {
 // These decide whether the cluster runs in namespaces of its own.
 extension LocalPlan {
     /// Whether that is asked for, or is the only way to run the cluster.
-    package func needsIsolation(_ hostFiles: StoredHost, isRoot: Bool) throws(HostError) -> Bool {
+    package func needsIsolation(_ hostFiles: StoredHost, isRoot: Bool) throws -> Bool {
         if local.isIsolated || hostFiles.isIsolated { return true }
-        if try lacksRoot(hostFiles, isRoot: isRoot) { return true }
+        // Only the backup knows the runtime of a cluster that is restored.
+        let isKnown: Bool =
+            specification.options.restore == nil || specification.options.runtime.kind != nil
+        if isKnown, try lacksRoot(hostFiles, isRoot: isRoot) { return true }
         guard local.published.isEmpty else {
             throw HostError(
                 "--publish needs --isolated; without it, the cluster's ports are the host's")
@@ -125,20 +128,18 @@ extension LocalPlan {
     }
 
     /// Whether a non-root user wants containerd.
-    package func lacksRoot(_ hostFiles: StoredHost, isRoot: Bool) throws(HostError) -> Bool {
-        guard !isRoot else { return false }
-        if let runtimeKind { return runtimeKind == .containerd }
-        return try hostFiles.runtime.kind == .containerd
+    package func lacksRoot(_ hostFiles: StoredHost, isRoot: Bool) throws -> Bool {
+        try !isRoot && runtime(over: hostFiles).kind ?? hostFiles.runtime.kind == .containerd
     }
 
     /// Throws if the cluster cannot be isolated.
-    package func checkIsolation(_ hostFiles: StoredHost, isRoot: Bool) throws(HostError) {
+    package func checkIsolation(_ hostFiles: StoredHost, isRoot: Bool) throws {
         if isRoot, hostFiles.hasLayout, !hostFiles.isIsolated {
             throw HostError(
                 "--isolated is for a new cluster, and \(hostFiles.directory.path) has one")
         }
-        let stored: RuntimeSettings.Kind? = hostFiles.hasLayout ? try hostFiles.runtime.kind : nil
-        try Self.requireContainerd(runtimeKind ?? stored ?? .containerd)
+        try Self.requireContainerd(
+            specification.options.runtime.kind ?? hostFiles.file.runtime?.kind ?? .containerd)
         for (flag, isGiven) in [
             ("--hosts", !shape.hosts.isEmpty), ("--store-only", shape.isStoreOnly),
             ("--store-endpoints", shape.externalStore != nil),

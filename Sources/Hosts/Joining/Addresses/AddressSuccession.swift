@@ -19,7 +19,7 @@ package struct AddressSuccession: Sendable {
     /// A DHCP client may add the new lease just before it removes the old one.
     private static let overlapMilliseconds: UInt64 = 3_000
 
-    /// Of the host's own address. Releases up to 0.6 did not record it.
+    /// Of the host's own address, if it is known.
     var prefixLength: Int64?
     /// The addresses that the interface has had beside the host's own.
     private var others: Set<IPAddress>

@@ -3,7 +3,7 @@ import Credentials
 import Host
 package import HostFiles
 import PKI
-import Supervisor
+package import Supervisor
 
 /// Moves a running host to the new address of its interface, as after a new DHCP lease.
 package struct AddressWatch {
@@ -14,6 +14,7 @@ package struct AddressWatch {
 
     private let directory: DataDirectory
     private let isFixed: Bool
+    private let notify: Notify
     private let interface: String
     private var address: IPAddress
     private var succession: AddressSuccession
@@ -22,9 +23,10 @@ package struct AddressWatch {
     private var lastProblem: String = ""
 
     /// With `isFixed`, `--node-ip` names the address, and its loss is only reported.
-    package init(_ directory: DataDirectory, _ host: HostSettings, isFixed: Bool) {
-        self.directory = directory
-        self.isFixed = isFixed
+    package init(
+        _ directory: DataDirectory, _ host: HostSettings, isFixed: Bool, notify: @escaping Notify
+    ) {
+        (self.directory, self.isFixed, self.notify) = (directory, isFixed, notify)
         interface = host.interface ?? ""
         address = host.identity.address
         succession = AddressSuccession(
@@ -37,7 +39,9 @@ package struct AddressWatch {
         let returned: HostAddress? = returnedAddress(among: assigned, now: now)
         guard returned != nil || !assigned.contains(address) else {
             let new = succession.observe(others: assigned.subtracting([address]), now: now)
-            do { try remember(new) } catch { say("cannot note this host's addresses: \(error)") }
+            do { try remember(new) } catch {
+                notify(.warning("cannot note this host's addresses: \(error)"))
+            }
             (nextLook, lastProblem) = (nil, "")
             return false
         }
@@ -54,12 +58,12 @@ package struct AddressWatch {
             former = returned == nil ? (address, succession.prefixLength, until) : nil
             succession.fallback = nil
             succession.prefixLength = found.prefixLength
-            say("this host has moved from \(address) to \(found.address)")
+            notify(.progress("this host has moved from \(address) to \(found.address)"))
             (address, nextLook) = (found.address, nil)
             return true
         } catch {
             let problem: String = "this host has lost its address \(address): \(error)"
-            if problem != lastProblem { say(problem) }
+            if problem != lastProblem { notify(.progress(problem)) }
             lastProblem = problem
             return false
         }

@@ -3,6 +3,7 @@ package import Host
 package import HostFiles
 import HostPlan
 import PodRuntime
+import Supervisor
 
 extension RuntimeSettings {
     /// The settings for this start, checked against this machine.
@@ -14,8 +15,9 @@ extension RuntimeSettings {
         try settings.checkFlags()
         try settings.checkMachine()
         do { _ = try RegistryRules(flags: settings.mirrors, file: settings.registries) } catch {
-            let hint: String = "; the flag is remembered, and --runtime containerd drops it"
-            throw HostError("--registries: \(error)\(request.registries == nil ? hint : "")")
+            throw HostError(
+                "--registries: \(error)",
+                remedy: request.registries == nil ? .forget("registries") : nil)
         }
         if settings.kind != stored.kind, try hasRunningPods(hostFiles) {
             throw HostError(

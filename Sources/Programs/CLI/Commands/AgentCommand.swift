@@ -14,7 +14,7 @@ struct AgentCommand: HostCommand {
         discussion: """
             With --server and a token, this host joins a cluster and runs pods, the Service proxy, \
             DNS and ingress. On a host that has joined, `martlet agent` alone starts it. On one \
-            machine, `martlet up` starts the agents for you.
+            machine, `martlet start` starts the agents for you.
             """)
 
     static let name: HostCommandName = .agent
@@ -24,15 +24,15 @@ struct AgentCommand: HostCommand {
     func run(_ host: HostConfiguration) async throws {
         let wanted: HostSpecification = host.specification
         if host.facts.runsJoinedHost {
-            return try await reportingErrors { try await Launcher(wanted).runJoined() }
+            return try await reportingErrors {
+                try await Launcher(wanted, report: HostEventPrinter(wanted.directory).show).run()
+            }
         }
-        try await Self.run(
-            host.flags.value(of: "node") ?? "node-1", in: wanted.directory, of: wanted)
+        try await Self.run(host.flags.value(of: "node") ?? "node-1", of: wanted)
     }
 
-    static func run(_ node: String, in directory: DataDirectory, of host: HostSpecification)
-        async throws
-    {
+    static func run(_ node: String, of host: HostSpecification) async throws {
+        let directory: DataDirectory = host.directory
         try await runSupervised { link in
             let hostFiles: StoredHost = directory.load()
             guard try hostFiles.layout.nodes.contains(node) else {

@@ -29,7 +29,7 @@ extension ConfigCommand {
             let chosen: Set<String> =
                 try NamedCluster(at: stored.directory)?.chosenPorts() ?? []
             let rows: [[String]] = values.map { value in
-                let isChosen: Bool = value.source == .lastStart && chosen.contains(value.name)
+                let isChosen: Bool = value.source == .saved && chosen.contains(value.name)
                 return [
                     value.name, value.texts.isEmpty ? "-" : value.texts.joined(separator: " "),
                     isChosen ? "chosen by Martlet" : Self.text(of: value.source, in: host),
@@ -43,16 +43,10 @@ extension ConfigCommand {
 
         private static func restart(of stored: StoredHost) throws -> HostConfiguration {
             _ = try stored.layout
-            let role: HostRole? = try stored.joined?.identity.role
-            let command: HostCommandName = role.map { $0 == .agent ? .agent : .server } ?? .up
-            var asked = FlagSources(command, commandLine: [], workingDirectory: currentDirectory())
-            asked.remembered = try stored.remembered
-            if let path: String = asked.configPath {
-                asked.config = try ConfigFile.read(path, among: asked)
-            }
+            let found = try HostSources(restarting: stored)
             var facts = HostFacts()
-            facts.runsJoinedHost = role != nil
-            return try HostConfiguration.resolve(asked, stored: stored, facts: facts)
+            facts.runsJoinedHost = found.runsJoinedHost
+            return try HostConfiguration.resolve(found.sources, stored: stored, facts: facts)
         }
 
         private static func text(of source: SettingSource, in host: HostConfiguration) -> String {
@@ -60,8 +54,8 @@ extension ConfigCommand {
             case .commandLine: "the command line"
             case .configFile: host.flags.value(of: "config") ?? "the configuration file"
             case .kindFile: "the kind file"
-            case .lastStart: "the last start, in flags.json"
-            case .file(let name): "kept in " + name
+            case .saved: "an earlier start"
+            case .servers: "the servers"
             case .byDefault: "the default"
             }
         }

@@ -10,17 +10,18 @@ import Supervisor
 struct NetworkCommand: HostCommand {
     static let configuration: CommandConfiguration = CommandConfiguration(
         commandName: "network", abstract: "Run the Service proxy, DNS and ingress of this host.",
-        discussion: "`martlet up` prepares the data directory and starts this for you.")
+        discussion: "`martlet start` prepares the data directory and starts this for you.")
 
     static let name: HostCommandName = .network
 
     @OptionGroup var flags: DeclaredFlags<NetworkCommand, First>
 
     func run(_ host: HostConfiguration) async throws {
-        try await Self.run(in: host.specification.directory, host.specification.kubernetes)
+        try await Self.run(host.specification)
     }
 
-    static func run(in directory: DataDirectory, _ kubernetes: KubernetesOptions) async throws {
+    static func run(_ host: HostSpecification) async throws {
+        let (directory, kubernetes) = (host.directory, host.kubernetes)
         try await runSupervised { link in
             let stop = StopLatch()
             let isOrphaned = Locked(false)

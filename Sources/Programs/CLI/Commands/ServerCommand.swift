@@ -12,8 +12,8 @@ import Server
 import ServerOptions
 import Supervisor
 
-/// `martlet server`: one server process, of a cluster that `martlet up` laid out or, with etcd's
-/// flags, of one that they describe.
+/// `martlet server`: a host that is a server, one server process of a data directory, or a store
+/// member that etcd's flags describe.
 struct ServerCommand: HostCommand {
     static let configuration = CommandConfiguration(
         commandName: "server", abstract: "Run one server of a cluster.",
@@ -21,10 +21,9 @@ struct ServerCommand: HostCommand {
             --cluster-init starts a cluster of several hosts, and --server joins one. Such a \
             server is also a node. On a host that has joined, `martlet server` alone starts it.
 
-            `martlet up` creates the data directory and starts the servers for you. With \
-            --store-endpoints instead of --replica, this runs a control plane on an external etcd. \
-            With neither, it runs a store member configured by etcd's flags and ETCD_ variables \
-            (docs/etcd-flags.md).
+            With --replica, this runs one server of a local cluster by hand. With \
+            --store-endpoints, it runs a control plane on an external etcd. Otherwise it runs a \
+            store member configured by etcd's flags and ETCD_ variables (docs/etcd-flags.md).
             """)
 
     static let name: HostCommandName = .server
@@ -42,7 +41,9 @@ struct ServerCommand: HostCommand {
         }
         if configuration.facts.runsJoinedHost {
             if let stray = otherWords.first { throw ValidationError("Unknown option '\(stray)'") }
-            return try await reportingErrors { try await Launcher(host).runJoined() }
+            return try await reportingErrors {
+                try await Launcher(host, report: HostEventPrinter(host.directory).show).run()
+            }
         }
         let replica: Int? = configuration.flags.value(of: "replica").flatMap { Int($0) }
         let external: ExternalStore? = host.options.externalStore
@@ -92,7 +93,7 @@ struct ServerCommand: HostCommand {
     }
 
     /// The folder of one server over a foreign etcd, where there is none yet. Of one that is there
-    /// only the port may change: how many servers and nodes it has is for `martlet up` to say.
+    /// only the port may change: how many servers and nodes it has is for `martlet start` to say.
     private static func layOutAlone(_ host: HostSpecification) throws {
         let (directory, external) = (host.directory, host.options.externalStore)
         var layout: ClusterLayout

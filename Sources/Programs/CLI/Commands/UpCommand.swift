@@ -1,40 +1,53 @@
 import ArgumentParser
 import Configuration
-import Glibc
 import Host
 import HostFiles
 import Launcher
 import Server
 import Supervisor
 
-/// `martlet up`: a whole cluster on this machine, supervised.
+/// `martlet up`
 struct UpCommand: HostCommand {
     static let configuration = CommandConfiguration(
-        commandName: "up", abstract: "Run a cluster on this machine until Ctrl-C.")
+        commandName: "up", abstract: "Run a cluster on this machine until Ctrl-C.",
+        discussion: "This is `martlet start` in the foreground, with the same flags and defaults.")
 
     static let name: HostCommandName = .up
 
     @OptionGroup var flags: DeclaredFlags<UpCommand, First>
 
-    func run(_ host: HostConfiguration) throws {
-        if let name = host.flags.value(of: "name") {
-            try runAgain(host, as: NamedCluster(name))
+    @Argument(
+        help: ArgumentHelp("The cluster's name, as with --name.", valueName: "name"),
+        completion: ShellCompletion.clusters)
+    var operand: String?
+
+    var otherWords: [String] { operand.map { [$0] } ?? [] }
+
+    func run(_ host: HostConfiguration) async throws {
+        try await reportingErrors {
+            if let name: String = host.flags.value(of: "name"),
+                RunningSupervisor(lockPath: host.specification.directory.lockPath) != nil
+            {
+                throw HostError("\(name) is already running", remedy: .stopFirst)
+            }
+            let start = try LocalStart(host)
+            do {
+                try await Launcher(start.specification) { event in
+                    guard case .ready = event else { return start.printer.show(event) }
+                    start.finish(isStarted: true, addContext: Self.addContext)
+                }.run()
+            } catch {
+                start.fail()
+                throw error
+            }
         }
-        let code = try Launcher(host.specification).run()
-        if code != 0 { throw ExitCode(code) }
     }
 
-    /// Puts the folder on the command line, where other processes look for it.
-    private func runAgain(_ host: HostConfiguration, as cluster: NamedCluster) throws -> Never {
-        let directory = cluster.directory
-        guard RunningSupervisor(lockPath: directory.lockPath) == nil else {
-            throw CommandError("\(cluster.name) is already running; run `martlet stop` first")
-        }
-        try Files.makeDirectories(try NamedCluster.folder())
-        try Files.ensureDirectory(directory.path, mode: 0o700)
-        var specification: HostSpecification = host.specification
-        try cluster.choosePorts(for: &specification, besides: host.flags, isRunning: false)
-        unsafe putenv(strdup(try specification.handOver()))
-        try replaceProcess(with: [try executablePath(), "up", "--data-dir", directory.path])
+    /// Under sudo that gives up root for good, which this process still needs.
+    private static func addContext(of cluster: NamedCluster) throws -> String {
+        guard CallingUser.isBehindSudo else { return try cluster.addContext() }
+        let line: String = try HostProgram.output(
+            try executablePath(), ["kubeconfig", "--merge", "--name", cluster.name])
+        return line.filter { !$0.isNewline }
     }
 }

@@ -77,7 +77,7 @@ package struct CommandGuide: Sendable {
         "agent": .init(
             "--server https://192.0.2.1:6443 --token-file token",
             flags: "server token-file node-name node-ip node-label node-taint config"),
-        "network": .init("--data-dir .martlet", flags: "data-dir ingress-port config"),
+        "network": .init("--data-dir cluster", flags: "data-dir ingress-port config"),
         "token": .init("create"),
         "token create": .init("--role server --ttl 1h"),
         "token list": .init(""),

@@ -10,24 +10,28 @@ struct ConfigFile {
     private let path: String
     private let table: SettingTable
 
-    /// Throws for a key that the command lacks, and for a value of the wrong form that no
-    /// other source overrides.
+    /// Throws for a key that the command lacks, and for a value of the wrong form. A key that
+    /// another source states may be blank.
     static func read(_ path: String, among sources: FlagSources) throws(HostError)
         -> FlagSources.File
     {
-        // The flags that only `start` has say which sources to read.
-        let command: HostCommandName = sources.command == .start ? .up : sources.command
-        let file = ConfigFile(path: path, table: SettingTable(command))
+        let file = ConfigFile(path: path, table: sources.table)
         let (members, written) = try file.contents()
         var (flags, names): ([GivenFlag], Set<String>) = ([], [])
         for member in members {
-            guard let setting = file.table[member.key], setting.name != "config" else {
+            guard member.key != "name" else {
+                throw HostError("give --name on the command line, and not in a file")
+            }
+            // These say which sources to read.
+            guard let setting = file.table[member.key],
+                !["config", "kind-config", "forget"].contains(setting.name)
+            else {
                 throw HostError(
-                    "\(path): unknown key \"\(member.key)\"; see `martlet help \(command)`")
+                    "\(path): unknown key \"\(member.key)\"; see `martlet help \(sources.command)`")
             }
             let name: String = member.key == setting.alias ? setting.name : member.key
+            if member.value.isNull, sources.overridesConfig(name) { continue }
             names.insert(name)
-            if sources.overridesConfig(name) { continue }
             let node: ConfigNode? = written.first { $0.key == member.key }?.value
             flags += try file.flags(name, member.value, written: node)
         }

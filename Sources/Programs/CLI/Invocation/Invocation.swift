@@ -9,18 +9,18 @@ package struct Invocation {
     /// The words that name the command, and those after them.
     let path: [String]
     let words: [String]
-    private let bare: BareCommand
+    private let installation: Installation
 
-    package init(_ arguments: [String], bare: BareCommand = BareCommand()) {
+    package init(_ arguments: [String], on installation: Installation = Installation()) {
         var command: any ParsableCommand.Type = Martlet.self
-        var rest = arguments.dropLast(arguments.last == HostSpecification.marker ? 1 : 0)
+        var rest = arguments[...]
         while let child = command.configuration.subcommands.first(where: {
             $0._commandName == rest.first
         }) {
             (command, rest) = (child, rest.dropFirst())
         }
         self.command = command
-        self.bare = bare
+        self.installation = installation
         path = Array(arguments[..<rest.startIndex])
         // `start` also takes its flags behind a terminator.
         words = rest.filter { $0 != "--" || command != StartCommand.self }
@@ -47,49 +47,44 @@ package struct Invocation {
     /// mistake in the flags, and another error for a source that cannot be read.
     func configuration(of parsed: any HostCommand) throws -> HostConfiguration {
         let name: HostCommandName = type(of: parsed).name
-        var asked = FlagSources(
+        if name.isLocal, let operand: String = parsed.otherWords.first { try checkIsName(operand) }
+        let typed = FlagSources(
             name, commandLine: inTypedOrder(parsed.givenFlags), workingDirectory: currentDirectory()
         )
+        let found = try HostSources(typed, others: parsed.otherWords, on: installation)
         var facts: HostFacts = .ofProcess
-        let stored: StoredHost
-        if name == .start {
-            let start = try StartSources(asked, operand: parsed.otherWords.first, among: words)
-            (asked, stored, facts.environment) = (start.sources, start.stored, .ofProcess)
-        } else {
-            try bare.complete(&asked, others: parsed.otherWords)
-            if let path: String = asked.configPath {
-                asked.config = try ConfigFile.read(path, among: asked)
-            }
-            let place = bare.place(of: asked, others: parsed.otherWords)
-            if name == .up {
-                let given: String? = asked.commandLine.value(of: "name")
-                let (directory, named) = try FoundCluster.toStart(
-                    name: given, dataDir: asked.merged().flags.value(of: "data-dir"))
-                if given == nil, let named {
-                    asked.commandLine.append(GivenFlag(name: "name", value: named.name))
-                }
-                stored = directory.load()
-            } else {
-                if place.isWholeHost { CommandWriter.point(at: place.directory) }
-                stored = place.directory.load()
-            }
-            facts.runsJoinedHost = place.isWholeHost
-        }
-        let flags: [GivenFlag] = asked.merged().flags
-        guard flags.value(of: "name") == asked.commandLine.value(of: "name") else {
-            throw CommandError("give --name on the command line, and not in a file")
-        }
+        facts.runsJoinedHost = found.runsJoinedHost
+        let flags: [GivenFlag] = found.sources.merged().flags
         do {
             facts.restoreTime = try flags.value(of: "to-time").map(MomentArgument.restoreTime)
         } catch {
             throw FlagError("\(error)")
         }
-        let host = try HostConfiguration.resolve(asked, stored: stored, facts: facts)
+        let host = try HostConfiguration.resolve(found.sources, stored: found.stored, facts: facts)
         try host.checkAgainstMachine()
         if name.isLocal || name == .server && !flags.names.contains("replica") {
             try host.checkPlugins()
         }
         return host
+    }
+
+    /// Throws if a word that would name a new cluster looks like the value of the flag before it.
+    private func checkIsName(_ operand: String) throws(HostError) {
+        if operand == "true" || operand == "false" {
+            throw HostError("a switch takes no value; leave out \"\(operand)\"", kind: .usage)
+        }
+        let before: ArraySlice<String> = words.prefix(upTo: words.lastIndex(of: operand) ?? 0)
+        guard let word: String = before.suffix(2).last(where: { $0.hasPrefix("--") }) else {
+            return
+        }
+        let flag: String = GivenFlag(written: word).name
+        let fits: Bool =
+            ["ingress-class", "forget", "plugin"].contains(flag)
+            || flag == "disable" && KubernetesOptions.Component(rawValue: operand) != nil
+        guard fits, !NamedCluster.exists(operand) else { return }
+        throw HostError(
+            "write --\(flag) \(operand) for another value, or --name \(operand) for a new cluster",
+            kind: .usage)
     }
 
     /// The parser gives the flags in the order of the help, but they are remembered as typed.

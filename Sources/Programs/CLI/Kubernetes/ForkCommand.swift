@@ -94,21 +94,3 @@ struct ForkCommand: ReportingCommand {
         }
     }
 }
-
-/// `martlet simulated-nodes`: started by `martlet up`, never by hand.
-struct SimulatedNodesCommand: AsyncParsableCommand {
-    static let configuration = CommandConfiguration(
-        commandName: SimulatedNodesProcess.name, abstract: "Run a cluster's simulated nodes.",
-        shouldDisplay: false)
-
-    @Option var dataDir: String
-
-    func run() async throws {
-        guard let link = SupervisorLink(isRequired: true) else {
-            throw ValidationError("this command is started by `martlet up`")
-        }
-        try await reportingErrors(to: link) {
-            try await SimulatedNodesProcess(hostFiles: DataDirectory(dataDir).load()).run(link)
-        }
-    }
-}

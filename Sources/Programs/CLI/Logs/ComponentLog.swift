@@ -15,13 +15,11 @@ package struct ComponentLog: Sendable {
     /// - Parameter hasSupervisorLog: only the supervisor of `martlet start` writes to a file.
     package static func all(of host: StoredHost, hasSupervisorLog: Bool) throws -> [ComponentLog] {
         let runtime: RuntimeSettings.Kind = try host.runtime.kind
-        let processes: [HostProcess] =
-            try host.joined.map(HostProcess.joined)
-            ?? HostProcess.local(try host.layout, isSimulated: runtime == .simulated)
+        let processes = HostProcess.all(try host.layout, try host.joined, runtime: runtime)
         var logs: [ComponentLog] = []
         if hasSupervisorLog { logs.append(ComponentLog(name: "supervisor", path: "up.log")) }
         logs += processes.map { ComponentLog(name: $0.name, path: $0.logPath) }
-        for agent in processes where agent.command == "agent" && runtime == .containerd {
+        for agent in processes where agent.role == .agent && runtime == .containerd {
             let path: String = Files.folder(of: agent.logPath) + "/containerd.log"
             logs.append(
                 ComponentLog(name: agent.name + "/containerd", path: path, isMartlet: false))

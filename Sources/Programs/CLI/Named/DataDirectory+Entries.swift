@@ -1,16 +1,16 @@
 import Host
 import HostFiles
+import Migrations
 
 extension DataDirectory {
     private static let ownEntries: Set<Substring> = Set(
         """
-        backup-journal.json backup-lists backup.json backups before-recover cluster.json flags.json
-        imported-images kubeconfig lock manifests.json named.json namespaces network
-        network.json network.lock network.pid pki quota-allowance recovering repository-work
-        restored-volumes restoring restoring-part rotation.lock running.json runtime-id.json
-        runtime.json saved-backups.json settings.json settings.lock simulated-nodes
-        simulated-nodes.pid snapshots start.lock up.log
-        """.split(whereSeparator: \.isWhitespace))
+        backup-journal.json backup-lists backups before-recover cluster.json host.json
+        imported-images kubeconfig lock manifests.json named.json namespaces network network.lock
+        network.pid pki quota-allowance recovering repository-work restored-volumes restoring
+        restoring-part rotation.lock running.json runtime-id.json saved-backups.json settings.lock
+        simulated-nodes simulated-nodes.pid snapshots start.lock up.log
+        """.split(whereSeparator: \.isWhitespace) + OldFiles.names.map { $0[...] })
 
     /// The names in the folder that no local cluster makes, sorted.
     func foreignEntries() throws -> [String] {

@@ -114,7 +114,7 @@ struct DeleteCommand: AsyncParsableCommand, ChoosesCluster {
     private static func deleteData(in directory: DataDirectory) async throws {
         if (try? directory.load().layout)?.isBootstrapped == true,
             (try? directory.load().runtime)?.kind != .simulated,
-            let hostFiles: StoredHost = try await filesForReset(in: directory)
+            let hostFiles: StoredHost = try filesForReset(in: directory)
         {
             let reset = try HostReset(hostFiles)
             // Links and rules of that range now belong to another cluster.
@@ -141,23 +141,11 @@ struct DeleteCommand: AsyncParsableCommand, ChoosesCluster {
 
     /// Damaged files must not make a cluster impossible to delete. Nil if they no longer tell
     /// which links and rules are the cluster's. Throws for the files of a newer release.
-    private static func filesForReset(in directory: DataDirectory) async throws -> StoredHost? {
-        var hostFiles: StoredHost = directory.load()
-        func warn(_ error: HostError, _ loss: String) throws {
-            guard error.kind != .foreignDirectory else { throw error }
-            say("warning: \(error.message); \(loss)", to: STDERR_FILENO)
-        }
-        if case .unreadable(let error) = hostFiles.runtimeFile {
-            try warn(error, "with --runtime cri, pods may remain")
-            let usedContainerd: Bool = try hostFiles.layout.nodes.contains {
-                Files.exists(directory.nodePath($0) + "/containerd.log")
-            }
-            hostFiles.runtimeFile = .present(
-                RuntimeSettings(kind: usedContainerd ? .containerd : .process))
-        }
-        guard case .unreadable(let error) = hostFiles.networkFile else { return hostFiles }
-        try warn(error, "its network links and packet rules may remain")
-        try await AbandonedPods(directory).endIfStopped(notify: printNotice)
+    private static func filesForReset(in directory: DataDirectory) throws -> StoredHost? {
+        let hostFiles: StoredHost = directory.load()
+        guard case .unreadable(let error) = hostFiles.hostFile else { return hostFiles }
+        guard error.kind != .foreignDirectory else { throw error }
+        printNotice(.warning("\(error.message); its pods, links and packet rules may remain"))
         return nil
     }
 

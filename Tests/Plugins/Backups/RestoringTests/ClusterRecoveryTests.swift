@@ -50,8 +50,8 @@ struct ClusterRecoveryTests {
 
     private func makeJoined(_ role: HostRole) throws {
         let address = try #require(IPAddress("192.0.2.1"))
-        try HostSettings(HostIdentity(name: "node-1", role: role, address: address))
-            .write(to: directory)
+        let host = HostSettings(HostIdentity(name: "node-1", role: role, address: address))
+        try directory.updateSettings { $0.member = host }
     }
 
     private func checkReplicas(of layout: ClusterLayout) throws {
@@ -162,9 +162,8 @@ struct ClusterRecoveryTests {
         try makeJoined(.server)
         var host = try #require(try directory.load().joined)
         host.identity.isWitness = true
-        try host.write(to: directory)
-        try RememberedFlags(flags: ["--witness", "--archive"])
-            .write(to: directory)
+        let flags = RememberedFlags(flags: ["--witness", "--archive"])
+        try directory.updateSettings { ($0.member, $0.settings) = (host, flags) }
         _ = try ClusterRecovery(dataDir: directory.path).run()
         host = try #require(try directory.load().joined)
         #expect(host.ownServer != nil && host.identity.podCIDR == IPNetwork("10.244.1.0/24"))

@@ -15,10 +15,7 @@ import VolumeCopies
 /// Writes backups of the cluster in one data directory. All calls block.
 package struct BackupMaker: Sendable {
     /// The files of a data directory that belong in a backup, beside the keys.
-    private static let settingNames: Set<String> = [
-        "backup.json", "cluster.json", "flags.json", "host.json", "network.json", "runtime.json",
-        "settings.json",
-    ]
+    private static let settingNames: [String] = ["cluster.json", "host.json"]
     private static let keySuffixes: [String] = [".crt", ".key", ".keys", ".pem", ".pub", ".json"]
 
     private let hostFiles: StoredHost
@@ -138,13 +135,12 @@ package struct BackupMaker: Sendable {
         let keys: [String] = try files(in: directory.pkiPath).filter {
             Self.keySuffixes.contains(where: $0.hasSuffix)
         }
-        let settings: [String] = try files(in: directory.path).filter(Self.settingNames.contains)
         let own = BackupFile.Header(
             clusterID: header.clusterID, revision: header.revision,
             createdMilliseconds: header.createdMilliseconds, server: server ?? "",
             volumeNodes: Set(suppliers.map(\.node)).sorted(), listsClaims: true)
         let members: [BackupFile.Member] =
-            settings.map { .setting($0) } + keys.map { .key($0) } + [.snapshot]
+            Self.settingNames.map { .setting($0) } + keys.map { .key($0) } + [.snapshot]
         let unchecked: String = path + ".unchecked"
         let room = try DiskClaim(.backup, in: Files.folder(of: path), host: directory.path)
         defer { room.release() }
@@ -260,19 +256,19 @@ package struct BackupMaker: Sendable {
     ) throws -> BackupFile.Source {
         switch member {
         case .key(let name): try Self.pieces(of: "\(directory.pkiPath)/\(name)")
-        case .setting("flags.json"): try flagsWithoutEnvironment()
+        case .setting("host.json"): try settingsWithoutEnvironment()
         case .setting(let name): try Self.pieces(of: "\(directory.path)/\(name)")
         default: snapshot
         }
     }
 
     /// The environment is this host's, and the address of its proxy may hold a password.
-    private func flagsWithoutEnvironment() throws -> BackupFile.Source {
-        // A damaged file must not keep backups from being made. `martlet status` reports it.
-        var flags: JSON =
-            (try? JSON.parse(try Files.load(directory.path + "/flags.json"))) ?? ["format": 1]
-        flags["environment"] = nil
-        var bytes: Bytes? = flags.bytes()
+    private func settingsWithoutEnvironment() throws -> BackupFile.Source {
+        // A file that was damaged since must not keep backups from being made.
+        // Reloaded: the settings may have changed since this process began.
+        var file: HostFile = try (try? directory.load().file) ?? hostFiles.file
+        file.settings?.environment = RememberedEnvironment { _ in nil }
+        var bytes: Bytes? = try file.encoded()
         return { bytes.take() }
     }
 

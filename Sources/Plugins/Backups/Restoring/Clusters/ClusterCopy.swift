@@ -11,8 +11,6 @@ import Supervisor
 struct ClusterCopy {
     /// It opens the stored Secrets, and proves nothing to anybody.
     private static let keptKey: String = "secrets.keys"
-    /// These name the original's folders, remote and ports.
-    private static let droppedSettings: [String] = ["settings.json", "flags.json"]
 
     let staging: DataDirectory
     /// Where the copy is going to run.
@@ -25,11 +23,14 @@ struct ClusterCopy {
         for name in try Files.entriesIfPresent(staging.pkiPath) where name != Self.keptKey {
             Files.remove("\(staging.pkiPath)/\(name)")
         }
-        for name in Self.droppedSettings { Files.remove("\(staging.path)/\(name)") }
-        var backups = try staging.load().backups
-        (backups.folder, backups.remoteText, backups.recipients) = (nil, nil, [])
-        (backups.repository, backups.password) = (nil, nil)
-        try backups.write(to: staging)
+        // These name the original's folders, destinations and ports.
+        try staging.updateSettings { file in
+            (file.settings, file.clusterSettings) = (nil, nil)
+            guard var backups: BackupSettings = file.backups else { return }
+            (backups.folder, backups.remoteText, backups.recipients) = (nil, nil, [])
+            (backups.repository, backups.password) = (nil, nil)
+            file.backups = backups
+        }
         let credentials = HostCredentials(try ClusterPKI(staging, now: .now()).api)
         _ = try AccessKeys(directory: staging).tokenKey()
         let keys = try Files.readTextIfPresent("\(staging.pkiPath)/\(Self.keptKey)").map {
@@ -56,7 +57,7 @@ struct ClusterCopy {
         host.copyID = host.identity.id
         host.wireGuard = nil
         (host.apiAddress, host.tlsNames, host.rejoinToken) = (nil, [], nil)
-        try host.write(to: staging)
+        try staging.updateHost { $0 = host }
         return host.identity
     }
 }

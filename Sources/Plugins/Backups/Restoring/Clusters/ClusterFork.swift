@@ -35,7 +35,7 @@ package struct ClusterFork {
     /// an error, nothing is left.
     package mutating func run(_ read: (_ scratch: String) throws -> [Stored]) throws -> [String] {
         place.finish = { [secretsKey] directory in
-            try RuntimeSettings(kind: .simulated).write(to: directory)
+            try directory.updateSettings { $0.runtime = RuntimeSettings(kind: .simulated) }
             try Files.ensureDirectory(directory.pkiPath, mode: 0o700)
             try Files.save(
                 directory.pkiPath + "/secrets.keys", text: secretsKey + "\n", mode: 0o600)

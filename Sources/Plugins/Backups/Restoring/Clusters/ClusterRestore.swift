@@ -18,8 +18,7 @@ import VolumeCopies
 package struct ClusterRestore {
     /// What laying out a cluster makes.
     private static let laidOut: [String] =
-        ["cluster.json", "kubeconfig", "pki", "runtime.json", "network.json", "backup.json"]
-        + ["settings.json"] + (1...5).map { "replica-\($0)" }
+        ["cluster.json", "host.json", "kubeconfig", "pki"] + (1...5).map { "replica-\($0)" }
     /// What does not make a directory too full for a backup.
     private static let tolerated: Set<String> = [
         "lock", "lost+found", "backups", "snapshots", "up.log", "named.json", "namespaces",
@@ -156,7 +155,7 @@ package struct ClusterRestore {
         }
         // A server's files for a snapshot are in place already.
         let inherited = InheritedSettings(
-            directory: directory.isJoinedHost ? directory : staging, options: options)
+            directory: present.contains("host.json") ? directory : staging, options: options)
         if !request.isCopy {
             let seen = try inherited.highestRevision(
                 beside: request.source, among: others, for: directory)
@@ -274,6 +273,7 @@ package struct ClusterRestore {
         try volumes.open(chosen.path, shown: chosen.shown)
         let saved: String = volumes.snapshot
         let staging: DataDirectory = volumes.staging
+        try staging.migrate()
         let layout: ClusterLayout = try staging.load().layout
         isStoreOnly = try staging.load().holdsOnlyAStore()
         Files.remove(staging.layoutPath)

@@ -32,8 +32,7 @@ struct InheritedSettings {
         }
         backups.values = values
         host?.apiAddress = IPAddress(values.text(.apiAddress))
-        try backups.write(to: directory)
-        try host?.write(to: directory)
+        try directory.updateSettings { ($0.backups, $0.member) = (backups, host) }
     }
 
     /// Checks a remembered remote or repository as if a flag had named it.

@@ -30,7 +30,7 @@ package struct KubernetesImport {
             if let range = Self.usableRange(conversion) {
                 var network = try directory.load().network
                 network.serviceRange = range
-                try network.write(to: directory)
+                try directory.updateSettings { $0.network = network }
             }
             guard conversion.hadEncryptedSecrets else { return }
             try Files.ensureDirectory(directory.pkiPath, mode: 0o700)

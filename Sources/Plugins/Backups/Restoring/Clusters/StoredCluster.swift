@@ -160,7 +160,7 @@ package struct StoredCluster {
         guard isKubernetes else { return [] }
         let own: String? = try directory.load().joined?.identity.name
         var notes: [String] = try adoptRuntime(directory, own: own) + accessNotes
-        if let serviceRange, !Files.exists(NetworkSettings.path(in: directory)), own == nil {
+        if let serviceRange, !directory.load().hasNetwork, own == nil {
             var network = NetworkSettings()
             network.serviceRange = serviceRange
             if let service = ipv6ServiceRange, let node = ipv6PodRange,
@@ -168,7 +168,7 @@ package struct StoredCluster {
             {
                 network.ipv6 = IPv6Ranges(service: service, cluster: cluster)
             }
-            try network.write(to: directory)
+            try directory.updateSettings { $0.network = network }
         }
         var lacks: [String] = [
             ("api-ca.key", "the CAs (old kubeconfigs stop working)"),
@@ -195,23 +195,19 @@ package struct StoredCluster {
 
     /// Gives a directory without a runtime that of the stored nodes. Returns notes.
     func adoptRuntime(_ directory: DataDirectory, own: String?) throws -> [String] {
-        guard !Files.exists(directory.path + "/runtime.json") else { return [] }
+        guard try directory.load().file.runtime == nil else { return [] }
         var known: [String: String] = runtimes.filter { !$0.value.isEmpty }
         let real: [String: String] = known.filter { !$0.value.hasPrefix("simulated:") }
         if own != nil || !real.isEmpty { known = real }
         let version: String? = own.flatMap { known[$0] } ?? known.min { $0.key < $1.key }?.value
-        var settings = RuntimeSettings()
-        switch version?.prefix(while: { $0 != ":" }) {
-        case "martlet"?: return []
-        case nil where own == nil: return []
-        case "simulated"?:
-            settings.kind = .simulated
-            try settings.write(to: directory)
-            return []
-        case "containerd"?, nil: settings.kind = .containerd
-        default: settings.kind = .cri
-        }
-        try settings.write(to: directory)
+        guard version != nil || own != nil else { return [] }
+        let kinds: [Substring: RuntimeSettings.Kind] = [
+            "martlet": .process, "simulated": .simulated, "containerd": .containerd,
+        ]
+        let settings = RuntimeSettings(
+            kind: kinds[version?.prefix { $0 != ":" } ?? "containerd"] ?? .cri)
+        try directory.updateSettings { $0.runtime = settings }
+        guard settings.kind == .cri || settings.kind == .containerd else { return [] }
         return [
             settings.kind == .cri
                 ? "the nodes ran on another runtime: pass --runtime cri and"

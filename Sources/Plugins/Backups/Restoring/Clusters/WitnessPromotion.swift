@@ -19,8 +19,9 @@ enum WitnessPromotion {
         host.identity.isWitness = nil
         host.server = nil
         let notes: [String] = try stored.adoptRuntime(directory, own: name)
-        try directory.load().remembered.without(["witness"]).write(to: directory)
-        try host.write(to: directory)
+        try directory.updateSettings {
+            ($0.member, $0.settings) = (host, $0.settings?.without(["witness"]))
+        }
         return notes + [
             "the witness \(name) is now a server, and runs pods; start it without --witness"
         ]

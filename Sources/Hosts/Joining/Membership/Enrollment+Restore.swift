@@ -5,13 +5,14 @@ import Credentials
 import Host
 package import HostFiles
 
-extension HostSetup {
+extension Enrollment {
     /// Makes this server the only member of a store with the snapshot's contents. The store gets a
     /// new id, so surviving replicas of the old one cannot disturb it.
     mutating func restore(_ snapshot: String) throws -> ClusterLayout {
-        for path in [directory.hostPath, NetworkSettings.path(in: directory)]
-        where !Files.mayExist(path) {
-            throw HostError("--restore needs a server's saved keys, but \(path) is missing")
+        guard try hostFiles.joined != nil, hostFiles.hasNetwork else {
+            throw HostError(
+                "--restore needs a server's saved keys, but \(directory.hostPath) is missing, or"
+                    + " lacks the address ranges")
         }
         let credentials: HostCredentials = try ownCredentials()
         try check(hasReplica: true)

@@ -11,14 +11,17 @@ import PluginParameters
 import RemoteStore
 import ServiceProxy
 import Streams
+import Supervisor
 
-extension HostSetup {
+extension Enrollment {
     static func address(
         _ options: HostOptions, remembered: HostSettings?
     ) throws(HostError) -> HostAddress {
         if let given = options.address {
             guard let found = HostAddress(given) else {
-                throw HostError("--node-ip \(given) is not an address of this host")
+                throw HostError(
+                    "--node-ip \(given) is not an address of this host",
+                    remedy: remembered == nil ? nil : .forget("node-ip"))
             }
             return found
         }
@@ -57,7 +60,7 @@ extension HostSetup {
         }
         host.use(mode)
         try checkMovingAddresses()
-        try plan.checkRuntime(runtime.kind, host)
+        try plan.checkRuntime(runtime, host)
         if let store = options.externalStore { _ = (try store.addresses(), try store.tls()) }
         try NeededPort.joined(host, asked, hasReplica: hasReplica).requireFree()
     }

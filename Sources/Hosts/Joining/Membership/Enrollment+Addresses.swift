@@ -7,7 +7,7 @@ import HostFiles
 import Kinds
 
 /// The checks of `--api-address` and `--address-pool`.
-extension HostSetup {
+extension Enrollment {
     /// Throws if the addresses collide with the cluster's ranges, its servers or these nodes.
     package func checkMovingAddresses(nodes: [IPAddress: String] = [:]) throws(HostError) {
         var nodes = nodes

@@ -3,7 +3,7 @@ import Host
 import HostFiles
 import HostPlan
 
-extension HostSetup {
+extension Enrollment {
     /// Checks the host against the cluster's IPv6 ranges, and chooses its second address.
     mutating func checkIPv6() throws(HostError) {
         try network.adoptIPv6(options.kubernetes.network, mayAdd: false)

@@ -6,16 +6,19 @@ package import HostFiles
 import HostPlan
 import Objects
 import PluginParameters
+package import Supervisor
 
-/// Prepares the data directory of a host that founds a cluster, joins one, or starts again.
+/// Makes a host a member of a cluster of several machines: it founds one, joins one, or starts again.
 ///
-/// Everything that can be checked is checked before the cluster or the directory changes.
-package struct HostSetup {
+/// Everything that can be checked is checked before the cluster or the directory changes. The caller
+/// saves the resulting settings and layout, and then calls `finish`.
+package struct Enrollment {
     let hostFiles: StoredHost
     let plan: JoinedPlan
     package var host: HostSettings
     package var network: NetworkSettings
-    package let runtime: RuntimeSettings
+    let runtime: RuntimeSettings.Kind
+    let notify: Notify
 
     var directory: DataDirectory { hostFiles.directory }
     var options: HostOptions { plan.options }
@@ -24,35 +27,34 @@ package struct HostSetup {
     /// Holds the host's secret between the first attempt to join and its success.
     private var pendingPath: String { directory.path + "/joining.json" }
 
-    package init(_ hostFiles: StoredHost, _ options: HostOptions) throws {
-        self.hostFiles = hostFiles
+    package init(
+        _ hostFiles: StoredHost, _ options: HostOptions, runtime: RuntimeSettings.Kind,
+        notify: @escaping Notify = { _ in }
+    ) throws {
+        (self.hostFiles, self.runtime, self.notify) = (hostFiles, runtime, notify)
         plan = try JoinedPlan(options, hostFiles)
         network = try hostFiles.network
-        runtime = try RuntimeSettings.resolve(plan.runtime, in: hostFiles)
         let found: HostAddress = try Self.address(options, remembered: try hostFiles.joined)
         host = try plan.settings(hostName: hostName(), address: found.address)
         found.record(in: &host)
     }
 
     /// - Parameter snapshot: prepared by `ClusterRestore`, for the store to begin with.
-    package mutating func run(restoring snapshot: String? = nil) async throws {
+    package mutating func run(restoring snapshot: String?) async throws -> ClusterLayout {
         if plan.isNew, hostFiles.hasLayout, !Files.mayExist(pendingPath) {
             throw HostError(
-                "\(directory.path) belongs to `martlet up` or a store member; choose another"
+                "\(directory.path) belongs to a local cluster or a store member; choose another"
                     + " --data-dir")
         }
         if !plan.isNew { try checkChangedAPIAddress() }
-        let layout: ClusterLayout
-        if let snapshot { layout = try restore(snapshot) } else { layout = try await enter() }
-        try network.write(to: directory)
-        try runtime.write(to: directory)
-        try directory.write(layout)
-        try host.write(to: directory)
+        if let snapshot { return try restore(snapshot) }
+        return try await enter()
+    }
+
+    /// Removes what lets an interrupted join go on.
+    package func finish() {
         Files.remove(pendingPath)
         Files.remove(rejoinPath)
-        if options.role == .server {
-            try directory.issueCertificates()
-        }
     }
 
     private mutating func enter() async throws -> ClusterLayout {

@@ -5,12 +5,13 @@ import HostPlan
 import HostState
 import Isolation
 import PluginParameters
+import Supervisor
 
-extension LocalSetup {
-    /// In an isolated cluster, opens its ports on the host and returns lines for the user.
+extension LocalMembers {
+    /// In an isolated cluster, opens its ports on the host and returns notices for the user.
     func openEntrances(
         _ layout: ClusterLayout, _ network: NetworkSettings?, runtime: RuntimeSettings.Kind
-    ) throws -> [String] {
+    ) throws -> [Notice] {
         guard OwnNamespaces.current != nil, let network else { return [] }
         try LocalPlan.requireContainerd(runtime)
         var entrances = ClusterEntrances(
@@ -33,6 +34,8 @@ extension LocalSetup {
         }
         let lines: [String] = try entrances.open()
         try directory.markAsIsolated()
-        return lines + ["isolated: pods and pulls reach this machine as \(OwnNamespaces.hostName)"]
+        return
+            (lines + ["isolated: pods and pulls reach this machine as \(OwnNamespaces.hostName)"])
+            .map { .progress($0) }
     }
 }

@@ -12,7 +12,7 @@ import Supervisor
 ///
 /// Until it is complete, the file `rejoining` holds the host's secret and prevents an ordinary
 /// start. Every step can be repeated.
-extension HostSetup {
+extension Enrollment {
     var rejoinPath: String { directory.path + "/rejoining" }
 
     /// Returns the new layout, or nil if the host should start as it is.
@@ -125,6 +125,6 @@ extension HostSetup {
         }
         try Files.sync(directory: aside)
         try Files.sync(directory: directory.path)
-        say("moved the old \(present.joined(separator: " and ")) to \(aside)")
+        notify(.progress("moved the old \(present.joined(separator: " and ")) to \(aside)"))
     }
 }
