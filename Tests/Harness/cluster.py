@@ -135,6 +135,24 @@ def is_gone(pid):
         return True
 
 
+def host_file(directory):
+    """The contents of a data directory's host.json."""
+    return json.loads(pathlib.Path(directory, "host.json").read_text())
+
+
+def forgetting(directory, words):
+    """The flags with which a start has only these words, and nothing from an earlier one."""
+    try:
+        saved = host_file(directory)["settings"]
+    except (OSError, ValueError, KeyError):
+        return []
+    given = {str(word).lstrip("-").split("=")[0] for word in words if str(word).startswith("--")}
+    typed = {flag["name"] for flag in saved["flags"]
+             if saved["origins"].get(flag["name"]) == "command-line"}
+    # To forget this one would add Kubernetes to a store.
+    return [f"--forget={name}" for name in sorted(typed - given - {"store-only"})]
+
+
 class Cluster:
     def __init__(self, directory=None, nodes=1, replicas=3, flags=(), etcd=None):
         """With `etcd`, an `Etcd` of etcd.py, the state is there and not in replicas."""
@@ -165,10 +183,11 @@ class Cluster:
         """As `up`, without waiting; `prefix` is a command that runs the rest."""
         counts = [word for flag, count in (("--replicas", self.replicas), ("--nodes", self.nodes))
                   if count is not None for word in (flag, str(count))]
+        flags = [*counts, "--store-port", str(self.store_port), "--api-port", str(self.api_port),
+                 *self.runtime_flags(), *self.flags]
         self.process = subprocess.Popen(
-            [*prefix, MARTLET, "up", "--data-dir", self.directory, *counts,
-             "--store-port", str(self.store_port),
-             "--api-port", str(self.api_port), *self.runtime_flags(), *self.flags],
+            [*prefix, MARTLET, "up", "--data-dir", self.directory, *flags,
+             *forgetting(self.directory, flags)],
             stdout=subprocess.PIPE, stderr=subprocess.STDOUT,
             env={**os.environ, **(env or {})}, start_new_session=True)
         os.set_blocking(self.process.stdout.fileno(), False)

@@ -9,7 +9,7 @@ import signal
 import subprocess
 import tempfile
 
-from cluster import KUBECTL, MARTLET, is_gone, polled, run, wait_for
+from cluster import KUBECTL, MARTLET, forgetting, is_gone, polled, run, wait_for
 from network import HOST, SERVER, Place, find_process, require_isolated_root
 
 SWITCH = "192.0.2.254"
@@ -85,11 +85,16 @@ class Machine(Place):
         self.enter[-1] = self.enter[-1].replace("PATH=", f"PATH={os.path.dirname(program)}:", 1)
 
     def start(self, *arguments):
-        """Starts `martlet ARGUMENTS`, by default as the last time."""
+        """Starts `martlet ARGUMENTS`, by default as the last time. Arguments that say how the
+        host joins replace all earlier flags."""
         self.arguments = arguments or self.arguments
+        words = [*self.arguments, "--dns-upstream", SWITCH]
+        names = {str(word).split("=")[0] for word in words}
+        if names & {"--cluster-init", "--server"} and not names & {"--rejoin", "--data-dir"}:
+            words += forgetting(self.data, words)
         with open(self.home / "output", "w") as output:
             self.process = subprocess.Popen(
-                [*self.enter, "martlet", *self.arguments, "--dns-upstream", SWITCH],
+                [*self.enter, "martlet", *words],
                 stdout=output, stderr=output, start_new_session=True)
         return self
 

@@ -12,7 +12,7 @@ import subprocess
 import threading
 import unittest
 
-from cluster import Cluster, run, wait_for
+from cluster import Cluster, host_file, run, wait_for
 from processes import ending_with
 
 # Answers on TCP and UDP port 8080 with its name and the client's address, and echoes on 8081.
@@ -192,7 +192,7 @@ class NetworkCluster(Cluster):
 
     @property
     def settings(self):
-        return json.loads(pathlib.Path(self.directory, "network.json").read_text())
+        return host_file(self.directory)["network"]
 
     def create(self, kind, name, labels=None, version="v1", **fields):
         body = {"apiVersion": version, "kind": kind,

@@ -33,7 +33,7 @@ def processes(directory: str) -> Iterator[tuple[pathlib.Path, str]]:
         except OSError:
             continue  # It has ended.
         if words[0].endswith("martlet") and any(directory in word for word in words):
-            yield process, words[1]
+            yield process, words[1].removesuffix("-process")
 
 
 def usage(directory: str) -> tuple[dict[str, float], dict[tuple[str, str], int]]:

@@ -47,8 +47,10 @@ def measure(command: list[str], client: Client, listener: socket.socket,
 
 
 def compare(mode: str, client: Client, listener: socket.socket, unused: Iterator[int]) -> None:
-    settings = client.directory / "network.json"
-    settings.write_text(json.dumps({**json.loads(settings.read_text()), "proxyMode": mode}))
+    settings = client.directory / "host.json"
+    host = json.loads(settings.read_text())
+    host["network"]["proxyMode"] = mode
+    settings.write_text(json.dumps(host))
     # Martlet goes first: killed, it leaves the interface and routes that both need.
     ours = measure([MARTLET, "network", f"--data-dir={client.directory}", "--disable=dns,ingress"],
                    client, listener, unused)

@@ -34,7 +34,8 @@ class Subject:
         for path in pathlib.Path("/proc").glob("[0-9]*"):
             with contextlib.suppress(OSError, IndexError):
                 words = (path / "cmdline").read_text(errors="replace").split("\0")
-                name = "restic" if words[0].endswith("restic") else words[1]
+                verb = words[1].removesuffix("-process")
+                name = "restic" if words[0].endswith("restic") else verb
                 if str(self.folder) in str(words):
                     peak = int(re.findall(r"VmHWM:\s+(\d+)", (path / "status").read_text())[0])
                     self.peaks[name] = max(self.peaks.get(name, 0), peak * 1024 / 1e6)

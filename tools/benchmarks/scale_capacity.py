@@ -121,7 +121,8 @@ class Observer:
         # A process that ends during a sample is reported as a restart.
         with suppress(OSError, IndexError):
             for pid in self.plane.pids():
-                role = self.roles[pid] = Path(f"/proc/{pid}/cmdline").read_text().split("\0")[1]
+                verb = Path(f"/proc/{pid}/cmdline").read_text().split("\0")[1]
+                role = self.roles[pid] = verb.removesuffix("-process")
                 status = Path(f"/proc/{pid}/status").read_text()
                 memory[role] = int(status.split("RssAnon:")[1].split()[0]) / 1024
             self.memory = memory

@@ -18,7 +18,7 @@ def private_megabytes(directory: str) -> dict[str, float]:
             words = (process / "cmdline").read_text(errors="replace").split("\0")
             if words[0].endswith("/martlet") and any(directory in word for word in words):
                 kibibytes = (process / "status").read_text().split("RssAnon:")[1].split()[0]
-                totals[words[1]] += int(kibibytes) * 1024 / 1e6
+                totals[words[1].removesuffix("-process")] += int(kibibytes) * 1024 / 1e6
         except OSError:
             continue  # The process has ended.
     return totals

@@ -14,7 +14,7 @@ import time
 import unittest
 import urllib.request
 
-from cluster import MARTLET, ROOT, Cluster, run, wait_for
+from cluster import MARTLET, ROOT, Cluster, host_file, run, wait_for
 from network import require_isolated_root
 from prometheus import Metrics
 
@@ -139,7 +139,7 @@ class BackupTests(unittest.TestCase):
                      for entry in archive if entry.isfile()}
         self.assertIn(b"node-2", files["nodes.jsonl"])
         self.assertIn(b"serves the Kubernetes API", files["logs/replica-1-server.log"])
-        self.assertEqual(json.loads(files["backup.json"])["remote"], "(hidden)")
+        self.assertEqual(json.loads(files["host.json"])["backups"]["remote"], "(hidden)")
         for secret in (b"PRIVATE KEY", b"top-secret", b"dG9wLXNlY3JldA"):
             self.assertNotIn(secret, b"".join(files.values()))
 
@@ -242,10 +242,11 @@ class BackupTests(unittest.TestCase):
         self.assertEqual((disk / "file").read_text(), "earlier")
 
     def test_2_a_backup_holds_no_proxy_password_and_no_stray_file(self):
-        path, file = self.data / "flags.json", self.folder / "plain.backup"
+        path, file = self.data / "host.json", self.folder / "plain.backup"
         self.addCleanup(path.write_text, path.read_text())
-        path.write_text(json.dumps({**json.loads(path.read_text()), "environment": {
-            "HTTPS_PROXY": "http://ann:hunter2@proxy.test"}}))
+        host = host_file(self.data)
+        host["settings"]["environment"]["values"]["HTTPS_PROXY"] = "http://ann:hunter2@proxy.test"
+        path.write_text(json.dumps(host))
         (self.data / "mine.json").write_text('"hunter2"')
         martlet("backup", "save", file, "--data-dir", self.data)
         whole, plain = file.read_bytes(), b""
@@ -258,7 +259,7 @@ class BackupTests(unittest.TestCase):
             self.assertGreater(count, 0)
             plain += chunk[:count]
             start = end + 4
-        self.assertIn(b"--archive", plain)
+        self.assertIn(b'{"name":"archive"}', plain)
         self.assertNotIn(b"hunter2", plain)
 
     def test_3_a_stopped_cluster_comes_back_whole(self):
@@ -304,5 +305,4 @@ class BackupTests(unittest.TestCase):
         self.assertRegex(out, r"lacks the CAs.*service-account\.key.*secrets\.keys")
         self.assertEqual(json.loads((target / "cluster.json").read_text())["nodes"],
                          ["node-1", "node-2"])
-        self.assertEqual(json.loads((target / "network.json").read_text())["serviceCIDR"],
-                         "10.77.0.0/20")
+        self.assertEqual(host_file(target)["network"]["serviceCIDR"], "10.77.0.0/20")

@@ -11,7 +11,7 @@ import tempfile
 import unittest
 from concurrent.futures import ThreadPoolExecutor
 
-from cluster import KUBECTL, MARTLET, command_for, is_gone, run, wait_for
+from cluster import KUBECTL, MARTLET, command_for, host_file, is_gone, run, wait_for
 from network import require_isolated_root
 from pods import resource
 
@@ -145,7 +145,7 @@ class Convergence(unittest.TestCase):
         self.assertIn("--registry-mirror needs a restart", self.refusal("start"))
         self.martlet("stop")
         self.martlet("start")
-        runtime = json.loads((self.data / "runtime.json").read_text())
+        runtime = host_file(self.data)["runtime"]
         self.assertEqual((runtime["runtime"], runtime["mirrors"]), ("containerd", []))
 
     def test_a_node_leaves_after_a_crash_and_returns_to_its_volume(self):
@@ -212,6 +212,9 @@ class Convergence(unittest.TestCase):
         self.martlet("stop")
         layout = self.data / "cluster.json"
         layout.write_text(json.dumps(json.loads(layout.read_text()) | {"nodes": ["node-1"]}))
+        (self.data / "network.json").write_text(
+            json.dumps(host_file(self.data)["network"] | {"format": 1}))
+        (self.data / "host.json").unlink()
         self.martlet("start")
         self.assertEqual(self.kubectl("get", "nodes", "-o", "name"), "node/node-1\n")
 
@@ -224,21 +227,21 @@ class Convergence(unittest.TestCase):
         start = ("start", "--data-dir", self.data, "--kind-config=kind.yaml", *SIMULATED)
         self.martlet(*start, "--api-port=7443", "--audit-log-path=log",
                      "--audit-policy-file", policy)
-        self.assertIn("keeping --api-port", self.martlet(*start).err)
+        self.assertIn("already running", self.martlet(*start).out)
         policy.write_text(policy.read_text().replace("None", "Metadata"))
         self.assertIn("--audit-policy-file needs a restart", self.refusal(*start))
 
     def test_flags_that_cannot_be_saved_fail_the_start(self):
         self.martlet("start", "--store-only", "--replicas=1")
         self.martlet("stop")
-        flags = self.data / "flags.json"
+        flags = self.data / "host.json"
         run(["mount", "--bind", str(flags), str(flags)])
         try:
             self.assertIn("flags are not saved", self.refusal("start", "--read-leases"))
         finally:
             run(["umount", str(flags)])
         self.martlet("start", "--read-leases")
-        self.assertIn("--read-leases", flags.read_text())
+        self.assertIn("read-leases", flags.read_text())
         (self.data / "running.json").write_text("{")
         self.assertIn("running.json", self.refusal("start"))
 

@@ -9,7 +9,7 @@ import subprocess
 import tempfile
 import unittest
 
-from cluster import KUBECTL, MARTLET, command_for, is_gone, run, wait_for
+from cluster import KUBECTL, MARTLET, command_for, host_file, is_gone, run, wait_for
 from images import require_containerd
 from network import HOST, SERVER, require_isolated_root
 from pods import pod, resource
@@ -152,9 +152,10 @@ class FirstMinute(unittest.TestCase):
         self.martlet("start", "--data-dir", str(self.data), "--forget", "disable", "--nodes=0",
                      cwd="/")
         self.assertIn("127.0.0.1:7443", self.martlet("kubeconfig").out)
-        self.assertEqual(json.loads((self.data / "flags.json").read_text())["flags"], [
-            "--api-port=7443", f"--manifests={self.folder}/manifests",
-            "--dns-upstream=127.0.0.1:9"])
+        saved = host_file(self.data)["settings"]["flags"]
+        self.assertEqual({flag["name"]: flag["value"] for flag in saved}, {
+            "api-port": "7443", "manifests": f"{self.folder}/manifests",
+            "dns-upstream": "127.0.0.1:9"})
         self.martlet("stop")
 
     def test_6_other_users(self):
@@ -178,5 +179,5 @@ class FirstMinute(unittest.TestCase):
         require_containerd()
         self.addCleanup(self.martlet, "stop", "--data-dir=new")
         self.martlet("start", "--data-dir=new", "--replicas=1", "--dns-upstream=127.0.0.1:9")
-        settings = json.loads((self.folder / "new/runtime.json").read_text())
+        settings = host_file(self.folder / "new")["runtime"]
         self.assertEqual(settings["runtime"], "containerd")

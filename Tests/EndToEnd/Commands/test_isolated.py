@@ -229,7 +229,7 @@ class APlainUser(unittest.TestCase):
     def test_5_the_commands_work_from_outside(self):
         wait_for("health", lambda: self.on_one("status"))
         server = pathlib.Path("/proc", (self.data / "replica-1.pid").read_text().strip(), "cmdline")
-        self.assertIn(f"server\0--data-dir\0{self.data}", server.read_text())
+        self.assertIn(f"server-process\0--data-dir\0{self.data}", server.read_text())
         self.assertIn("/web:1", self.on_one("image", "list"))
         self.assertRegex(self.on_one("volume", "list"), r"default/data-db-0 .* node-1 +\d")
         self.assertIn("replica-1", self.on_one("store", "status"))

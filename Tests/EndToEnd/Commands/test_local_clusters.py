@@ -69,7 +69,7 @@ class LocalClusters(unittest.TestCase):
         self.assertNotIn("blog", self.shell("kubectl get configmaps").out)
         pid = int((self.clusters / "shop/replica-1.pid").read_text())
         self.assertIn(b"NO_PROXY=lab", pathlib.Path(f"/proc/{pid}/environ").read_bytes())
-        stored = self.clusters / "shop/flags.json"
+        stored = self.clusters / "shop/host.json"
         self.assertNotIn("hunter2", stored.read_text())
         self.martlet("stop shop")
         (self.project / "cluster.yaml").unlink()
@@ -146,7 +146,7 @@ class LocalClusters(unittest.TestCase):
                          "^error: there is no current context, .*; add --name blog\n")
 
     def test_a_damaged_cluster_has_logs_and_can_be_deleted(self):
-        for name in "runtime.json", "network.json", "cluster.json":
+        for name in "host.json", "cluster.json":
             self.start("shop", PROCESS)
             self.martlet("stop shop")
             (self.clusters / "shop" / name).write_text("{")

@@ -161,8 +161,8 @@ class Help(unittest.TestCase):
 
     def test_each_command_shows_its_own_flags_and_common_ones_first(self):
         up = self.flags("up")
-        self.assertEqual(up[:5], ["--name", "--data-dir", "--nodes", "--replicas", "--runtime"])
-        self.assertEqual(self.flags("start"), ["--name", "--kind-config", "--forget", *up[1:]])
+        self.assertEqual(up[:5], ["--name", "--kind-config", "--forget", "--data-dir", "--nodes"])
+        self.assertEqual(self.flags("start"), up)
         of_servers = {"--oidc-issuer-url", "--audit-log-path", "--scheduler-config", "--plugin"}
         self.assertLess(of_servers, set(self.flags("server")))
         self.assertFalse(of_servers & {*self.flags("agent"), *self.flags("network")})

@@ -4,7 +4,7 @@ import json
 import subprocess
 import unittest
 
-from cluster import wait_for
+from cluster import host_file, wait_for
 from hosts import Lan
 from test_join import PROCESS
 
@@ -103,7 +103,7 @@ class HostChanges(unittest.TestCase):
 
     def test_5_hosts_that_miss_a_rotation_catch_up(self):
         type(self).old = {name: (self.s1.data / "pki" / name).read_text() for name in AUTHORITIES}
-        identity = json.loads((self.agent.data / "host.json").read_text())["identity"]
+        identity = host_file(self.agent.data)["member"]["identity"]
         self.agent.stop()
         self.s3.stop()
         self.assertIn("--skip s3", self.s1.run(*ROTATE, check=False).err)

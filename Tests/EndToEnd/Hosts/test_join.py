@@ -10,7 +10,7 @@ import time
 import unittest
 
 from certificates import Maker
-from cluster import run, wait_for
+from cluster import host_file, run, wait_for
 from etcd import Etcd
 from hosts import SWITCH, Lan
 from images import BUSYBOX, require_containerd
@@ -114,7 +114,7 @@ class JoinTests(unittest.TestCase):
         self.assertIn("what came is not TLS", done.err)
 
     def test_3_a_proof_holds_for_one_name_and_role(self):
-        identity = json.loads((self.agent.data / "host.json").read_text())["identity"]
+        identity = host_file(self.agent.data)["member"]["identity"]
         for change, code in [({}, "200"), ({"name": "s1"}, "401"), ({"role": "server"}, "401"),
                              ({"proof": None}, "401"), ({"storePort": -1}, "400")]:
             body = json.dumps({"host": {**identity, **change}})

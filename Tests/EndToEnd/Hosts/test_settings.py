@@ -56,9 +56,12 @@ class OneMachine(unittest.TestCase):
         self.martlet("start", "--forget", "history-retention")
         self.assertEqual(self.value("history-retention"), "")
 
-    def test_a_start_without_a_retention_flag_names_it(self):
+    def test_a_retention_flag_that_is_left_out_stays(self):
         self.start("--history-retention=7d")
-        self.assertIn("last ran with --history-retention=7d", self.restart())
+        self.cluster.stop()
+        self.addCleanup(self.martlet, "stop")
+        self.martlet("start")
+        self.assertEqual(self.value("history-retention"), "7d")
 
     def test_a_file_turns_a_switch_off_unless_a_flag_turns_it_on(self):
         self.start("--backup-volumes")
@@ -76,7 +79,7 @@ class OneMachine(unittest.TestCase):
         file, target = (pathlib.Path(self.cluster.scratch, name) for name in ("saved", "new"))
         self.martlet("store", "snapshot", "save", file)
         run([MARTLET, "store", "snapshot", "restore", file, "--data-dir", target])
-        self.assertIn('"simulated"', (target / "runtime.json").read_text())
+        self.assertIn('"simulated"', (target / "host.json").read_text())
 
     def test_changes_need_no_restart_and_bad_ones_change_nothing(self):
         self.start()

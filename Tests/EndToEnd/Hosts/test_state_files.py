@@ -25,8 +25,8 @@ DAMAGES = {
     "dangling": lambda path, whole: path.symlink_to("nowhere"),
 }
 NEEDED = (
-    "cluster.json", "network.json", "runtime.json", "flags.json", "settings.json", "backup.json",
-    "host.json", "node-1/runtime-id.json", "pki/rotation.json", "pki/rotation-pending.json",
+    "cluster.json", "host.json",
+    "node-1/runtime-id.json", "pki/rotation.json", "pki/rotation-pending.json",
     "pki/ca.crt", "pki/ca.key", "pki/peer-ca.crt", "pki/peer-ca.key", "pki/api-ca.crt",
     "pki/api-ca.key", "pki/service-account.key", "pki/secrets.keys", "pki/front-proxy-ca.pem")
 REMADE = ("kubeconfig", "pki/client.key", "pki/node-1.crt", "pki/network.crt",
@@ -76,7 +76,7 @@ class StateFiles(unittest.TestCase):
     def test_a_start_names_the_file_or_runs_as_before(self):
         self.start("--secrets-encryption", "--backup-keep=3")
         self.kubectl("create", "secret", "generic", "kept", "--from-literal=a=bcd")
-        for name in "flags.json", "pki/secrets.keys", "saved-backups.json":
+        for name in "host.json", "pki/secrets.keys", "saved-backups.json":
             with self.damaged(name, "dangling"):
                 self.assertIn(name, self.failed_checks()["files"])
         self.martlet("stop")
@@ -104,8 +104,7 @@ class StateFiles(unittest.TestCase):
                      "--secrets-encryption").ready().stop()
         self.data = server.data
         before = self.contents()
-        for name in ("host.json", "cluster.json", "network.json", "runtime.json", "settings.json",
-                     "pki/api-ca.key", "pki/secrets.keys"):
+        for name in "host.json", "cluster.json", "pki/api-ca.key", "pki/secrets.keys":
             for damage in "cut", "dangling":
                 with self.damaged(name, damage):
                     self.assertNotEqual(server.start().process.wait(timeout=60), 0)

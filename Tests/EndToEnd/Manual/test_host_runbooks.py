@@ -7,7 +7,7 @@ import unittest
 from unittest import mock
 
 from claims import CLAIM
-from cluster import wait_for
+from cluster import host_file, wait_for
 from hosts import SWITCH, Lan
 from images import BUSYBOX, require_containerd
 from repository import MOTO, s3_server
@@ -52,8 +52,7 @@ class DefaultRuntimeTests(Runbook):
     def check_runtime(self):
         info = self.s1.get("node", "s1")["status"]["nodeInfo"]
         self.assertRegex(info["containerRuntimeVersion"], "^containerd://")
-        self.assertEqual(json.loads((self.s1.data / "runtime.json").read_text())["runtime"],
-                         "containerd")
+        self.assertEqual(host_file(self.s1.data)["runtime"]["runtime"], "containerd")
 
     @unittest.skipUnless(MOTO, "MARTLET_TEST_MOTO names an S3 server")
     def test_one_command_brings_everything_back_from_s3(self):
@@ -93,8 +92,7 @@ class DefaultRuntimeTests(Runbook):
         [old] = wait_for("a snapshot", lambda: list(s1.home.glob("kept/*.snapshot")))
         self.paste(RESTORES, 0, s1)
         s1.run("martlet", "store", "snapshot", "save", "bare", "--data-dir", "/var/lib/martlet")
-        s1.run("tar", "-C", "/var/lib/martlet", "-cf", "keys.tar",
-               "pki", "host.json", "network.json")
+        s1.run("tar", "-C", "/var/lib/martlet", "-cf", "keys.tar", "pki", "host.json")
         self.lose_data()
         self.paste(RESTORES, 1, s1)
         self.check_runtime()
