@@ -71,7 +71,9 @@ def process_name(words: Sequence[str]) -> str:
     program = os.path.basename(words[0])
     if program != "martlet":
         return program
-    return "martlet supervisor" if "--cluster-init" in words else " ".join([program, *words[1:2]])
+    if "--cluster-init" in words:
+        return "martlet supervisor"
+    return " ".join([program, *words[1:2]]).removesuffix("-process")
 
 
 def at_rest(samples: Sequence[Sample]) -> Rest:
