@@ -1,6 +1,7 @@
 package import Destinations
 import Host
 package import HostFiles
+import Supervisor
 
 /// Restores claims or namespaces into the running cluster. It previews all of them, copies all
 /// data while the pods run, and then makes one commit for each namespace.
@@ -80,8 +81,9 @@ package struct PartWorkflow {
         var problems: [String] = []
         for (index, step) in steps.enumerated() {
             do { problems += try commit(step, mode, report) } catch let error where index > 0 {
-                let cause: String = HostError(wrapping: error).message
-                problems.append("\(step.recovery.title) is not restored: \(cause)")
+                let cause = HostError(wrapping: error)
+                let verb: String = cause.remedy == .checkCommit ? "may not be" : "is not"
+                problems.append("\(step.recovery.title) \(verb) restored: \(cause)")
             }
         }
         return problems.isEmpty ? .restored : .partial(problems)
