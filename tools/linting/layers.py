@@ -23,7 +23,7 @@ IO_MODULES = frozenset("""
     """.split())
 # What a pure module may take from those by name, because it works in memory alone.
 VALUES = frozenset("""
-    Glibc.memchr Host.CommandError Host.HostError NIOCore.ByteBuffer NIOCore.ByteBufferAllocator
+    Glibc.memchr Host.HostError NIOCore.ByteBuffer NIOCore.ByteBufferAllocator
     HTTP.ClientTLS HTTP.HTTPClientRequest HTTP.HTTPHeaders HTTP.HTTPRequestHead
     HTTP.TLSCertificate HTTP.TrustRoots Streams.DialRule Streams.ServerURL
     Supervisor.ChildRole Supervisor.Notice Supervisor.Obstacle Supervisor.Remedy

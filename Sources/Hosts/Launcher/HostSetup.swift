@@ -44,7 +44,7 @@ struct HostSetup {
             options.restore, in: directory, isJoined: local == nil, options: options)
         do {
             let host: PreparedHost = try await prepare(restoring: restore)
-            try restore?.commit()
+            try restore?.commit(notify: notify)
             if local != nil { try directory.ignoreInGit(wholly: isOwnFolder) }
             return host
         } catch {

@@ -24,6 +24,16 @@ package enum Remedy: Sendable, Equatable, Codable {
     /// Ask the store itself, because it runs without a supervisor.
     case askStore
     case finishRotation
+    case seeSettings
+    case passWholeToken
+    /// Remove the host from its cluster, and join again in another role.
+    case changeRole
+    /// Make a server of the witness in this data directory.
+    case promoteWitness(in: String)
+    /// End the cluster whose route is in the way.
+    case stopOtherCluster
+    /// Remove the route that overlaps the range of this flag.
+    case removeRoute(flag: String)
     case deleteData
     case chooseOtherPorts
     /// Run a replica that was added to a local cluster.

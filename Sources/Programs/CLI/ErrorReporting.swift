@@ -9,7 +9,6 @@ import Supervisor
 func reportingErrors(
     to link: SupervisorLink? = nil, _ body: () async throws -> Void
 ) async throws {
-    ProgressBar.observeTransfers()
     do {
         try await body()
     } catch let error where !(error is ExitCode) {

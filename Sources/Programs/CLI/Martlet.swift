@@ -63,6 +63,7 @@ public struct Martlet: AsyncParsableCommand {
     public static func start() async {
         martlet_survive_file_limit()
         ChosenMutant.activate()
+        ProgressBar.observeTransfers()
         if CommandLine.arguments.first?.split(separator: "/").last == "martlet-dump" {
             MartletDump.main()
             exit()
@@ -81,7 +82,7 @@ public struct Martlet: AsyncParsableCommand {
             do { return try await verb.run() } catch { exit(withError: error) }
         }
         if let message = CommandSuggestion.message(for: arguments) {
-            reportError(CommandError(message))
+            reportError(HostError(message))
             exit(withError: ExitCode.validationFailure)
         }
         let invocation = Invocation(arguments)
@@ -93,13 +94,13 @@ public struct Martlet: AsyncParsableCommand {
                     let resolved: HostConfiguration = try configuration(of: host, invocation)
                     defer { resolved.specification.options.restore?.removeCopy() }
                     return try await host.run(resolved)
-                } catch let error as CommandError { throw reported(error) }
+                } catch let error as HostError { throw reported(error) }
             }
             try await reportingErrors { try command.requireCluster() }
             if var asynchronous = command as? any AsyncParsableCommand {
                 try await asynchronous.run()
             } else {
-                do { try command.run() } catch let error as CommandError { throw reported(error) }
+                do { try command.run() } catch let error as HostError { throw reported(error) }
             }
             try await reportingErrors { try StandardOutput.finish() }
         } catch {
@@ -129,7 +130,7 @@ public struct Martlet: AsyncParsableCommand {
             say(invocation.line(forMistake: "\(error)"), to: 2)
             throw ExitCode.validationFailure
         } catch {
-            let code: ExitCode = reported(CommandError(wrapping: error))
+            let code: ExitCode = reported(HostError(wrapping: error))
             throw command is StartCommand ? code : ExitCode.validationFailure
         }
     }

@@ -6,7 +6,7 @@ import Supervisor
 
 /// One line on the terminal that says how far a transfer is. Where standard error is no terminal,
 /// only a transfer with a subject gets a line, every ten seconds.
-struct ProgressBar {
+struct ProgressBar: TransferObserver {
     private static let width: Int = 30
     private let isShown: Bool = isatty(STDERR_FILENO) == 1
     private var lastShown: MonotonicTime = .init(nanoseconds: 0)
@@ -14,11 +14,10 @@ struct ProgressBar {
 
     /// Shows this process's transfers from now on.
     static func observeTransfers() {
-        let bar = Locked(ProgressBar())
-        TransferEvent.observer.withLock { $0 = { event in bar.withLock { $0.show(event) } } }
+        TransferEvent.observer.withLock { $0 = ProgressBar() }
     }
 
-    private mutating func show(_ event: TransferEvent) {
+    mutating func show(_ event: TransferEvent) {
         switch event {
         case .activity(let text): draw(ChangeText.printable(text))
         case .advanced(let meter, let done, let total): show(meter, done: done, of: total)

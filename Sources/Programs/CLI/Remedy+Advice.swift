@@ -17,6 +17,16 @@ extension Remedy {
         case .startService(let role): "start it with `systemctl start martlet-\(role)`"
         case .askStore: "ask `martlet store status`"
         case .finishRotation: "`martlet certificate rotate-ca` finishes it"
+        case .seeSettings: "see `martlet config get`"
+        case .passWholeToken: "pass the whole line that `martlet token create` prints"
+        case .changeRole:
+            "its volumes go with its name, and another role needs `martlet node remove` and"
+                + " --rejoin"
+        case .promoteWitness(let directory):
+            "to make it a server, run `martlet store recover --force-new-cluster --data-dir"
+                + " \(shellQuoted(directory))`"
+        case .stopOtherCluster: "stop that cluster, or run `martlet reset`"
+        case .removeRoute(let flag): "remove that route, or give a new cluster another \(flag)"
         case .deleteData: "--delete-data deletes it"
         case .chooseOtherPorts:
             "choose other ports with flags such as --api-port and --store-port, or"

@@ -2,6 +2,7 @@ package import AddressRecords
 package import Basics
 package import Host
 package import PluginParameters
+import Supervisor
 
 /// What the flags of a host ask for. Nil or empty means the remembered or default value.
 package struct HostOptions: Codable, Sendable, Equatable {
@@ -55,8 +56,8 @@ package struct HostOptions: Codable, Sendable, Equatable {
         guard let text else { throw HostError("--server needs --token or --token-file") }
         guard let parsed = JoinToken(text) else {
             throw HostError(
-                "\(tokenPath ?? "--token") does not hold a valid token; pass the whole line that"
-                    + " `martlet token create` prints" + UserFile.remark(on: Bytes(text.utf8)))
+                "\(tokenPath ?? "--token") does not hold a valid token"
+                    + UserFile.remark(on: Bytes(text.utf8)), remedy: .passWholeToken)
         }
         return parsed
     }

@@ -4,6 +4,7 @@ import Objects
 import PluginParameters
 
 package import struct Host.HostError
+import enum Supervisor.Remedy
 
 /// Decides how a host founds a cluster, joins one or starts again, and with which settings.
 package struct JoinedPlan: Sendable {
@@ -111,8 +112,7 @@ package struct JoinedPlan: Sendable {
         let (old, path) = (host.identity, hostFiles.directory.path)
         guard old.role == options.role, old.name == options.name ?? old.name else {
             throw HostError(
-                "\(path) belongs to the \(old.role) \(old.name); its volumes go with"
-                    + " its name, and another role needs `martlet node remove` and --rejoin")
+                "\(path) belongs to the \(old.role) \(old.name)", remedy: .changeRole)
         }
         guard host.isWitness || !options.isWitness else {
             throw HostError(

@@ -70,8 +70,8 @@ extension Enrollment {
         guard let stored = try hostFiles.joined, directory.hasLayout else { return }
         if host.isWitness, try hostFiles.layout.isRestored {
             throw HostError(
-                "this witness is its store's only member; to make it a server, run `martlet store"
-                    + " recover --force-new-cluster --data-dir \(directory.path)`")
+                "this witness is its store's only member",
+                remedy: .promoteWitness(in: directory.path))
         }
         guard stored.identity.address != host.identity.address else { return }
         // If no server answers, the host starts, and is checked when it registers.
@@ -102,13 +102,10 @@ extension Enrollment {
             for (flag, range) in network.rangesByFlag where route.conflicts(with: range) {
                 // The user's network may be in place already.
                 if host.podNetwork == .cni, flag == "--cluster-cidr" { continue }
-                let hint: String =
-                    route.belongsToCluster
-                    ? "; stop that cluster, or run `martlet reset`"
-                    : "; remove that route, or give a new cluster another \(flag)"
                 throw HostError(
                     "the cluster's \(flag) \(range) overlaps this host's route to"
-                        + " \(route.destination) on \(route.interface)\(hint)")
+                        + " \(route.destination) on \(route.interface)",
+                    remedy: route.belongsToCluster ? .stopOtherCluster : .removeRoute(flag: flag))
             }
         }
     }

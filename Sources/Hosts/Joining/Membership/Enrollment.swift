@@ -157,7 +157,7 @@ package struct Enrollment {
         if let asked = options.podNetwork, asked != cluster.podNetwork {
             throw HostError(
                 "--pod-network \(asked): the cluster uses \(cluster.podNetwork), which a join does"
-                    + " not change; see `martlet config get`")
+                    + " not change", remedy: .seeSettings)
         }
         if options.role == .agent { host.disabled = cluster.disabled }
         if host.tlsNames.isEmpty { host.tlsNames = cluster.tlsNames }

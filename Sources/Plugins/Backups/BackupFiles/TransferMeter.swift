@@ -12,10 +12,15 @@ package enum TransferEvent: Sendable {
     /// A signal ends the process next.
     case interrupted
 
-    /// The command line sets this once. It is called on the transfer's thread.
-    package static let observer: Locked<(@Sendable (TransferEvent) -> Void)?> = Locked(nil)
+    /// The command line sets this once.
+    package static let observer: Locked<(any TransferObserver)?> = Locked(nil)
 
-    package func report() { Self.observer.withLock { $0 }?(self) }
+    /// Transfers on several threads reach the observer one at a time.
+    package func report() { Self.observer.withLock { $0?.show(self) } }
+}
+
+package protocol TransferObserver: Sendable {
+    mutating func show(_ event: TransferEvent)
 }
 
 /// Reports how far one transfer is.

@@ -23,7 +23,7 @@ extension ConfigCommand {
             let values: [HostConfiguration.Value] = try host.values()
                 .filter { key == nil ? $0.source != .byDefault : $0.name == key }
             if let key, values.isEmpty {
-                throw CommandError(
+                throw HostError(
                     "this host has no setting \"\(key)\"; see also `martlet config get`")
             }
             let chosen: Set<String> =

@@ -56,7 +56,7 @@ struct ServerCommand: HostCommand {
             }
             if let stray = otherWords.first {
                 let flag = replica == nil ? "--store-endpoints" : "--replica"
-                throw CommandError("\(stray) does not go with \(flag): the layout says it")
+                throw HostError("\(stray) does not go with \(flag): the layout says it")
             }
             if replica == nil { try Self.layOutAlone(host) }
             try await Self.serve(replica ?? 1, host, on: external, link, until: stop)

@@ -108,8 +108,6 @@ extension CommandWriter {
     /// - Parameter context: the one of the caller's through which this process reaches it.
     static func point(at directory: DataDirectory?, through context: Kubeconfig? = nil) {
         target.withLock { $0 = (directory, context) }
-        Hints.current.directory = directory?.path
-        Hints.current.name = directory.flatMap { NamedCluster(at: $0)?.name }
     }
 
     /// For this process's caller and cluster. It reads the caller's kubeconfig as it is now.

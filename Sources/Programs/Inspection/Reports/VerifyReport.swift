@@ -232,7 +232,8 @@ struct VerifyReport {
                     "isComplete": .bool(report.isComplete),
                 ])
             guard !report.isComplete else { return }
-            say("note: \(place.path) is intact but incomplete; see `martlet backup verify`", to: 2)
+            Output.remark(
+                "note:  \(place.path) is intact but incomplete; see `martlet backup verify`")
         } catch let error as KeyspaceError where !error.isDamage {
             throw error
         } catch {

@@ -95,12 +95,17 @@ final class Output {
 
     /// Writes a line to standard error, behind the program's name.
     static func complain(_ text: String) {
-        say("martlet-dump: " + InputPath.named(in: text), to: STDERR_FILENO)
+        remark("martlet-dump: " + InputPath.named(in: text))
     }
 
     /// For the cause that ends the command, in the form of Martlet's other errors.
     static func fail(_ text: String) {
-        say("error: " + InputPath.named(in: text), to: STDERR_FILENO)
+        remark("error: " + InputPath.named(in: text))
+    }
+
+    /// Writes a line to standard error.
+    static func remark(_ text: String) {
+        _ = unsafe Glibc.write(STDERR_FILENO, text + "\n", text.utf8.count + 1)
     }
 
     /// `1.2 MiB` and the like.

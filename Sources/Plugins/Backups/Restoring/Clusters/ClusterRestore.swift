@@ -7,7 +7,7 @@ import Destinations
 import Host
 package import HostFiles
 import Keyspace
-import Supervisor
+package import Supervisor
 import VolumeCopies
 
 /// Fills a data directory from a backup or a snapshot: all of it, or none.
@@ -36,7 +36,7 @@ package struct ClusterRestore {
     package private(set) var isStoreOnly: Bool = false
     /// Those of the cluster that was saved. A copy does not keep them.
     package private(set) var savedFlags: RememberedFlags?
-    private var lines: [String] = []
+    private var notices: [Notice] = []
     /// The cluster whose place the new one takes; nil for a copy.
     private var original: StoredCluster?
 
@@ -96,7 +96,7 @@ package struct ClusterRestore {
         try ClusterSeed.lay(snapshot: snapshot, into: directory, layout: layout)
     }
 
-    package func commit() throws {
+    package func commit(notify: Notify) throws {
         for name in try Files.entries(scratch) where name != "added" {
             Files.remove("\(scratch)/\(name)")
         }
@@ -108,7 +108,7 @@ package struct ClusterRestore {
         Files.remove(listPath)
         try Files.syncFolder(of: listPath)
         Files.remove(scratch)
-        for line in lines { say(line) }
+        for notice in notices { notify(notice) }
     }
 
     /// Removes what this restore, or an interrupted one, has added.
@@ -150,7 +150,7 @@ package struct ClusterRestore {
             (volumes.stored, volumes.gathers) = (chosen.stored, request.isCopy && host.isJoined)
             try requireEmpty(present, request)
             try folders.link(from: staging)
-            lines += chosen.notes.map { "note: \($0)" }
+            notices += chosen.notes.map { .note($0) }
             restore = try unpack(chosen, request, &volumes, isJoined: host.isJoined)
         }
         // A server's files for a snapshot are in place already.
@@ -160,7 +160,7 @@ package struct ClusterRestore {
             let seen = try inherited.highestRevision(
                 beside: request.source, among: others, for: directory)
             restore.overtakenRevision = seen.revision
-            lines += seen.notes.map { "note: \($0)" }
+            notices += seen.notes.map { .note($0) }
         }
         // Clients that saw revisions after the snapshot must list again instead of missing changes.
         restore.bumpRevision = BackupRank.lineRevisions
@@ -171,7 +171,7 @@ package struct ClusterRestore {
             var removed = RemovedHosts(scratch: scratch + "/later")
             removed.search(beside: request, restoring: resolved, in: directory)
             store.revokedHosts = removed.ids.filter { $0 != ownID }
-            lines += removed.notes.map { "note: \($0)" }
+            notices += removed.notes.map { .note($0) }
         }
         let saved: SavedStore.Outcome = try store.prepare(scratch: scratch)
         let prepared: Restore.Prepared = try saved.prepared.requireGoal()
@@ -185,7 +185,7 @@ package struct ClusterRestore {
         }
         try host.checkMayBecome(volumes.server, nodes: stored.nodeNames)
         if host.isJoined, !request.isCopy {
-            lines += stored.notesOnHosts(besides: ownID).map { "note: \($0)" }
+            notices += stored.notesOnHosts(besides: ownID).map { .note($0) }
         }
         // A copy changes the nodes of the volumes, by which the backups know them.
         let claims = stored.claims
@@ -205,12 +205,12 @@ package struct ClusterRestore {
             (own ?? place.node) == place.node
                 && Files.exists("\(directory.storagePath(place.node))/\(place.name)")
         }
-        lines += (notes + volumes.notesOnInstants).map { "note: \($0)" }
+        notices += (notes + volumes.notesOnInstants).map { .note($0) }
         nodes = nodes ?? stored.localNodeCount.map { ClusterLayout.nodeNames(count: $0) }
-        lines += (prepared.notes + (try stored.complete(directory))).map { "note: \($0)" }
+        notices += (prepared.notes + (try stored.complete(directory))).map { .note($0) }
         if request.temporaryFolder != nil { origin = "the piped input" }
-        lines.append("restored \(origin) as revision \(prepared.header.revision)")
-        lines.append("note: \(saved.startNote)")
+        notices.append(.progress("restored \(origin) as revision \(prepared.header.revision)"))
+        notices.append(.note(saved.startNote))
     }
 
     /// Makes the cluster the original's successor or a copy of it, and returns what it stores then.
@@ -220,7 +220,7 @@ package struct ClusterRestore {
     ) throws -> StoredCluster {
         savedFlags = try? inherited.directory.load().remembered
         try inherited.refresh(from: stored)
-        lines += try WitnessPromotion.run(in: inherited.directory, stored).map { "note: \($0)" }
+        notices += try WitnessPromotion.run(in: inherited.directory, stored).map { .note($0) }
         guard isCopy else {
             try inherited.checkRemote()
             original = stored
@@ -228,9 +228,9 @@ package struct ClusterRestore {
         }
         try inherited.checkCopySharesNothing(with: stored)
         let keyspace: String = scratch + "/keyspace"
-        lines += try ClusterCopy(staging: inherited.directory, directory: directory)
+        notices += try ClusterCopy(staging: inherited.directory, directory: directory)
             .run(prepared, keyspace: keyspace, isKubernetes: stored.isKubernetes)
-            .map { "note: \($0)" }
+            .map { .note($0) }
         return try StoredCluster(keyspace: keyspace)
     }
 
@@ -286,7 +286,7 @@ package struct ClusterRestore {
         }
         if !header.volumeNodes.isEmpty || volumes.stored != nil, !request.skipsVolumes {
             let made: String = WallTime.text(milliseconds: header.createdMilliseconds)
-            lines.append("note: the volumes are as they were at \(made)")
+            notices.append(.note("the volumes are as they were at \(made)"))
         }
         return try BackupTime.restore(saved, header, to: time, beside: request.source, scratch)
     }

@@ -32,9 +32,3 @@ extension CommandWriter {
             + (layout.isPlaintext ? " --plaintext" : "")
     }
 }
-
-extension Hints {
-    func up(_ layout: ClusterLayout, in path: String) -> String {
-        CommandWriter.current.up(layout, in: path)
-    }
-}

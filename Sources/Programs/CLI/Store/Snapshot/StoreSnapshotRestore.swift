@@ -149,6 +149,6 @@ struct StoreSnapshotRestore: ParsableCommand {
         let layout: ClusterLayout = try DataDirectory(dataDir).load().layout
         print(
             "restored revision \(revision) for \(counted(replicas, "replica"));"
-                + " next: \(Hints.current.up(layout, in: dataDir))")
+                + " next: \(CommandWriter.current.up(layout, in: dataDir))")
     }
 }

@@ -1,16 +1,16 @@
-package import Basics
+import Basics
 import Glibc
-package import Host
+import Host
 
 /// What a command prints. If that is lost, as on a full disk, the command has not done its job.
-package enum StandardOutput {
+enum StandardOutput {
     private static let failure: Locked<Int32?> = Locked(nil)
 
     /// Whether a write has failed, or nobody reads any more.
-    package static var isBroken: Bool { failure.withLock { $0 != nil } }
+    static var isBroken: Bool { failure.withLock { $0 != nil } }
 
     /// Writes at once, and remembers a failure.
-    package static func write(_ bytes: Bytes) {
+    static func write(_ bytes: Bytes) {
         var rest: ArraySlice<UInt8> = bytes[...]
         while !rest.isEmpty {
             let count: Int = unsafe rest.withUnsafeBytes {
@@ -24,7 +24,7 @@ package enum StandardOutput {
     }
 
     /// Throws if some output was lost. A reader that has had enough, as `head` has, is no loss.
-    package static func finish() throws(HostError) {
+    static func finish() throws(HostError) {
         let code: Int32? = fflush(nil) == 0 ? failure.withLock { $0 } : errno
         guard let code, code != EPIPE else { return }
         throw HostError("cannot write the output: \(errnoText(code))")
@@ -32,7 +32,7 @@ package enum StandardOutput {
 }
 
 /// A line for the person at the terminal, at once.
-package func say(_ text: String, to descriptor: Int32 = 1) {
+func say(_ text: String, to descriptor: Int32 = 1) {
     let line = Bytes((text + "\n").utf8)
     guard descriptor != STDOUT_FILENO else { return StandardOutput.write(line) }
     _ = unsafe Glibc.write(descriptor, line, line.count)
