@@ -80,7 +80,7 @@ class NamedClusters(unittest.TestCase):
                 *(([command, "web", "--name=shop"], "does not go with")
                   for command in ("status", "dashboard", "kubeconfig")),
                 (["why", "--data-dir=d", "--context=web"], "does not go with"),
-                (["status", "--data-dir="], "is empty"),
+                (["status", "--data-dir", ""], "is empty"),
                 (["delete", "--yes"], "name one cluster"),
                 (["image", "import", "-", "--name=other"], "no cluster named"),
                 (["start", "--name=x", "--data-dir=d"], "does not go with"),
