@@ -75,7 +75,10 @@ struct CommandWriterTests {
         for deleting in ["store recover", "backup restore -n a", "undo --change 7 --prune"] {
             #expect(writer.martlet(deleting) == "martlet \(deleting) --name shop")
         }
-        writer.isDirectoryHidden = true
+        writer.isStarting = true
+        #expect(writer.martlet("stop") == "martlet stop shop")
+        #expect(writer.kubectl("get nodes") == "kubectl get nodes")
+        (writer.isStarting, writer.isDirectoryHidden) = (false, true)
         #expect(writer.martlet("status") == "sudo martlet status --name shop")
     }
 

@@ -24,6 +24,9 @@ package struct CommandWriter: Sendable {
     package var isCurrentContext: Bool = false
     /// Whether a command that needs a kubeconfig would fall back on the directory's own.
     package var hasImpliedKubeconfig: Bool = false
+    /// Whether this process starts the cluster. Its output is also read later, from a log, so its
+    /// commands of `martlet` do not rely on the context.
+    package var isStarting: Bool = false
 
     package init() {}
 
@@ -49,7 +52,9 @@ package struct CommandWriter: Sendable {
             words.contains { ["--name", "--data-dir", "--kubeconfig", "--context"].contains($0) }
             || (takesOperand || ["status", "dashboard", "kubeconfig"].contains(words.first))
                 && invocation.words.first?.hasPrefix("-") == false
-        guard options.contains("name"), !isChosen, makesCluster || changesUser || !isImplied else {
+        guard options.contains("name"), !isChosen,
+            makesCluster || changesUser || isStarting || !isImplied
+        else {
             return (start + [arguments]).joined(separator: " ")
         }
         // As an operand, these two names would be taken for the value of a switch.
@@ -101,19 +106,23 @@ package struct CommandWriter: Sendable {
 }
 
 extension CommandWriter {
-    private static let target: Locked<(DataDirectory?, Kubeconfig?)> = Locked((nil, nil))
+    private static let target: Locked<(DataDirectory?, Kubeconfig?, Bool)> = Locked(
+        (nil, nil, false))
 
     /// From now on, `current` writes commands for this cluster.
     ///
     /// - Parameter context: the one of the caller's through which this process reaches it.
-    static func point(at directory: DataDirectory?, through context: Kubeconfig? = nil) {
-        target.withLock { $0 = (directory, context) }
+    static func point(
+        at directory: DataDirectory?, through context: Kubeconfig? = nil, isStarting: Bool = false
+    ) {
+        target.withLock { $0 = (directory, context, isStarting) }
     }
 
     /// For this process's caller and cluster. It reads the caller's kubeconfig as it is now.
     static var current: CommandWriter {
-        let (directory, context): (DataDirectory?, Kubeconfig?) = target.withLock { $0 }
+        let (directory, context, isStarting) = target.withLock { $0 }
         var writer = CommandWriter()
+        writer.isStarting = isStarting
         let own: String = (try? executablePath()) ?? "martlet"
         if HostProgram.find("martlet").flatMap(Files.identity) != Files.identity(own) {
             writer.program = shellQuoted(own)

@@ -39,11 +39,11 @@ package struct FoundCluster: Equatable, Sendable {
             throw HostError("--name does not go with --data-dir")
         }
         if let dataDir {
-            CommandWriter.point(at: DataDirectory(dataDir))
+            CommandWriter.point(at: DataDirectory(dataDir), isStarting: true)
             return (DataDirectory(dataDir), nil)
         }
         let named = try NamedCluster(name ?? NamedCluster.defaultName)
-        CommandWriter.point(at: named.directory)
+        CommandWriter.point(at: named.directory, isStarting: true)
         if name == nil, !named.directory.holdsCluster, DataDirectory(".martlet").holdsCluster {
             say(
                 "note: making the cluster \(named.name); for the one in ./.martlet, pass"
