@@ -1,5 +1,6 @@
 """The commands in the previous release's manual work, apart from the changelog's upgrade steps."""
 
+import contextlib
 import dataclasses
 import json
 import re
@@ -7,7 +8,7 @@ import unittest
 from unittest import mock
 
 import test_guides
-from cluster import DUMP, MARTLET, ROOT, run
+from cluster import DUMP, MARTLET, ROOT, Cluster, run
 from test_join import long
 from transcripts import OMITTED, steps
 
@@ -69,8 +70,10 @@ class ReferenceTests(unittest.TestCase):
         cells = re.findall(r"(?m)^\| (`.*?) \|", previous("reference/settings.md"))
         documented = set(re.findall("`(.*?)`", " ".join(cells)))
         self.assertIn("backup-every", documented)
-        refusal = run([MARTLET, "config", "get", "absent"], check=False).err
-        present = set(re.findall("[a-z-]+", refusal.split("choose from")[1]))
+        cluster = self.enterContext(contextlib.closing(Cluster(replicas=1, nodes=0)))
+        cluster.up()
+        listed = run([MARTLET, "config", "get", "--data-dir", cluster.directory]).out
+        present = {row.split()[0] for row in listed.splitlines()}
         self.assertEqual(without_a_step(documented - present), [])
 
 

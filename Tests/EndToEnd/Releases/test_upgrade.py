@@ -20,6 +20,23 @@ EXTRA_SECONDS = 600
 GUIDE = "../guides/upgrade.md"
 
 
+class OlderHostTests(unittest.TestCase):
+    def test_status_names_the_release_that_a_host_needs(self):
+        cluster = self.enterContext(contextlib.closing(Cluster(replicas=1, nodes=0)))
+        cluster.up()
+        for name, release in ("a1", "0.6.0"), ("a2", "0.7.0"):
+            cluster.kubectl("create", "-f", "-", input=json.dumps({
+                "apiVersion": "v1", "kind": "Node",
+                "metadata": {"name": name, "annotations": {"martlet.io/release": release}},
+                "status": {"nodeInfo": {"kubeletVersion": "v1.36.1+martlet"}}}))
+        report = run([MARTLET, "status", "-o", "json", "--data-dir", cluster.directory],
+                     check=False)
+        [check] = [one for one in json.loads(report.out)["checks"] if one["name"] == "releases"]
+        self.assertEqual((check["healthy"], check["detail"]), (
+            False, "a1 runs release 0.6.0, which is too old for this cluster:"
+            " upgrade it to 0.7 or later"))
+
+
 @unittest.skipUnless(PREVIOUS, "MARTLET_TEST_PREVIOUS names the previous release's martlet")
 class GuideTests(test_host_runbooks.Runbook):
     """Three servers follow the upgrade guide, while a client writes to a volume on each."""
