@@ -76,7 +76,9 @@ class StateFiles(unittest.TestCase):
     def test_a_start_names_the_file_or_runs_as_before(self):
         self.start("--secrets-encryption", "--backup-keep=3")
         self.kubectl("create", "secret", "generic", "kept", "--from-literal=a=bcd")
-        for name in "host.json", "pki/secrets.keys", "saved-backups.json":
+        with self.damaged("host.json", "dangling"):
+            self.assertIn("host.json", self.martlet("status", check=False).err)
+        for name in "pki/secrets.keys", "saved-backups.json":
             with self.damaged(name, "dangling"):
                 self.assertIn(name, self.failed_checks()["files"])
         self.martlet("stop")
