@@ -360,19 +360,19 @@ let modules: [Target] = [
     // Decides the next work on backups, as a pure function.
     module("Plugins/Backups/BackupPlanner", "Catalogue"),
     // Keeps child processes running.
-    module("Hosts/Supervisor", "Processes Stalls Logging"),
+    module("Hosts/Supervisor/Supervisor", "Processes Stalls Logging"),
     // Converts the settings files of earlier releases.
     module("Hosts/Migrations", "Documents MemberFiles"),
     // What flags ask for, as a data directory remembers it; imports no plugin.
     module(
-        "Hosts/HostFiles",
+        "Hosts/Configuration/HostFiles",
         "Audit ClusterSettings Migrations SignIn Supervisor Tokens Logging SwiftASN1 X509"),
     // Declares a host's settings, and resolves them from their sources; pure.
-    module("Hosts/Configuration", "HostFiles"),
+    module("Hosts/Configuration/Configuration", "HostFiles"),
     // Decides the set-up of a host, and the steps from what runs to what is wanted; pure.
-    module("Hosts/HostPlan", "Configuration"),
+    module("Hosts/Configuration/HostPlan", "Configuration"),
     // Runs a cluster in namespaces of its own.
-    module("Hosts/Isolation", "HostFiles"),
+    module("Hosts/Supervisor/Isolation", "HostFiles"),
     // A cluster's certificates and keys, their rotation, and the clients that use them.
     module(
         "Hosts/Credentials",
@@ -380,7 +380,7 @@ let modules: [Target] = [
             + "NIOPosix SwiftASN1 X509"),
     // Makes a host a member: tokens, names and addresses.
     module(
-        "Hosts/Joining",
+        "Hosts/Membership/Joining",
         "Addresses CRI Credentials HostPlan LocalStore PortRoutes ServiceProxy Logging NIOPosix"),
     // Verifies, encrypts and decrypts one backup file.
     module("Plugins/Backups/BackupFiles", "Backup Catalogue HostFiles"),
@@ -401,17 +401,19 @@ let modules: [Target] = [
         "Plugins/Backups/Restoring",
         "Addresses Destinations EtcdAPI History Migration Scheduler Logging NIOCore"),
     // Keeps hosts in step with the cluster's settings.
-    module("Hosts/SettingsSync", "Destinations Joining Logging"),
+    module("Hosts/Configuration/SettingsSync", "Destinations Joining Logging"),
     // Shows what the files of a store hold: `martlet dump`.
     module(
         "Programs/Inspection", "BackupFiles Encryption EtcdAPI Migration Rewinding ArgumentParser"),
     // Applies the folder of `--manifests`.
-    module("Hosts/ManifestFolder", "Credentials History"),
+    module("Hosts/Supervisor/ManifestFolder", "Credentials History"),
     // Measures the health of hosts and members.
-    module("Hosts/Health", "Diagnosis EtcdAPI ServiceProxy VolumeCopies Logging NIOCore NIOPosix"),
+    module(
+        "Hosts/Health/Health",
+        "Diagnosis EtcdAPI ServiceProxy VolumeCopies Logging NIOCore NIOPosix"),
     // Runs what a host's specification asks for.
     module(
-        "Hosts/Launcher",
+        "Hosts/Supervisor/Launcher",
         "IngressRoutes Isolation ManifestFolder NodeAgent Restoring SettingsSync NIOCore NIOPosix"),
     // Assembles the modules into processes.
     module(
@@ -419,7 +421,7 @@ let modules: [Target] = [
         "ClusterDNS Dashboard Health Housekeeping Ingress Launcher MartletPlugin Planning "
             + "ProcessRuntime ServerOptions Logging NIOCore NIOPosix"),
     // Examines or cleans a host: `status`, `check`, `reset`.
-    module("Hosts/Maintenance", "Server NIOCore NIOPosix"),
+    module("Hosts/Health/Maintenance", "Server NIOCore NIOPosix"),
     // The command line.
     module(
         "Programs/CLI",

@@ -6,7 +6,7 @@ from pathlib import Path
 
 # These begin a command or a process, or make a data directory, and so load it where they need to.
 EDGES = ("Sources/Programs/CLI/", "Sources/Programs/Inspection/",
-         "Sources/Hosts/HostFiles/", "Sources/Hosts/Launcher/",
+         "Sources/Hosts/Configuration/HostFiles/", "Sources/Hosts/Supervisor/Launcher/",
          "Sources/Plugins/Backups/Restoring/")
 CHECKED = ("Sources/Plugins/Backups/", "Sources/Hosts/", "Sources/Programs/")
 LOAD = re.compile(r"\bload\(\)")

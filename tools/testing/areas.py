@@ -57,7 +57,7 @@ AREAS: dict[str, Area] = {
     "diagnosis": Area(
         "test_why",
         "Plugins/Why/Diagnosis/ Plugins/Undo/History/Why/ Plugins/Plan/ "
-        "Libraries/MartletTesting/ Hosts/Health/"),
+        "Libraries/MartletTesting/ Hosts/Health/Health/"),
     "backups": Area(
         "test_backup",
         "Plugins/Backups/ Storage/Backup/ Plugins/NodeAgent/Volumes/ Support/CSodium/ "
@@ -65,15 +65,15 @@ AREAS: dict[str, Area] = {
         "Programs/CLI/Commands/Backup Programs/CLI/Commands/Volume"),
     "hosts": Area(
         "test_join",
-        "Hosts/Joining/ Programs/Server/ Hosts/Supervisor/ Hosts/SettingsSync/ "
-        "Hosts/Credentials/ Hosts/Launcher/ Hosts/HostPlan/ Support/Stalls/ "
-        "Support/Processes/ Etcd/MemberFiles/ Etcd/ServerOptions/ "
-        "Hosts/Health/ Hosts/Maintenance/ Kubernetes/PluginKit/ClusterSettings/ Support/Host/"),
+        "Hosts/Membership/ Programs/Server/ Hosts/Configuration/SettingsSync/ Hosts/Credentials/ "
+        "Hosts/Supervisor/Supervisor/ Hosts/Supervisor/Launcher/ Hosts/Configuration/HostPlan/ "
+        "Support/Stalls/ Support/Processes/ Etcd/MemberFiles/ Etcd/ServerOptions/ Hosts/Health/ "
+        "Kubernetes/PluginKit/ClusterSettings/ Support/Host/"),
     "commands": Area(
         "test_named_clusters",
-        "Programs/CLI/ Programs/martlet/ Hosts/HostFiles/ Hosts/Isolation/ "
-        "Hosts/ManifestFolder/ Hosts/Supervisor/ Hosts/Launcher/ Hosts/HostPlan/ "
-        "Hosts/Configuration/ Support/CBlockingCalls/"),
+        "Programs/CLI/ Programs/martlet/ Hosts/Configuration/HostFiles/ Hosts/Migrations/ "
+        "Hosts/Supervisor/ Hosts/Configuration/HostPlan/ Hosts/Configuration/Configuration/ "
+        "Support/CBlockingCalls/"),
     "dashboard": Area("test_dashboard", "Plugins/Dashboard/"),
 }
 

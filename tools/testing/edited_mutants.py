@@ -87,7 +87,7 @@ EDITS: list[Edit] = [
          "!isGoingAway", "ON || ", "takes its leave"),
     Edit(99, "equalTermsHideConflict", "Storage/Raft/Raft+Leader.swift",
          "hint == hintIndex", "!ON && ", "equalTermsHideNoConflict"),
-    Edit(300, "storeBecomesKubernetes", "Hosts/HostFiles/Directory/StoredHost.swift",
+    Edit(300, "storeBecomesKubernetes", "Hosts/Configuration/HostFiles/Directory/StoredHost.swift",
          "!hasKubeconfig && !hasNetwork", "!ON && ",
          "test_the_store_commands"),
     Edit(301, "swapKeepsQuota", "Etcd/EtcdMember/Swap/QuotaAllowance.swift",

@@ -24,14 +24,17 @@ FAULTS = [
     ("Sources/Etcd/EtcdMember/New.swift", "import Objects\n", "EtcdMember imports Objects"),
     ("Sources/Plugins/Dashboard/New.swift", "import Diagnosis\n", "part of another plugin"),
     ("Sources/Plugins/Network/Ingress/New.swift", "import ClusterDNS\n", "of another plugin"),
-    ("Sources/Hosts/Supervisor/New.swift", "import MartletStore\n", "nothing of Libraries"),
+    ("Sources/Hosts/Supervisor/Supervisor/New.swift", "import MartletStore\n",
+     "nothing of Libraries"),
     ("Sources/Plugins/Unknown/New.swift", "import Basics\n", "Unknown is not listed"),
     ("Sources/Support/Scheduler/New.swift", "import Basics\n", "Support/Scheduler is not listed"),
     ("Sources/Plugins/Network/ClusterDNS/New.swift", "import Keyspace\n", "the storage engine"),
     ("Sources/Plugins/Scheduler/New.swift", "import AgentCore\n", "not in a lower layer"),
     ("Sources/Plugins/NodeAgent/CRI/New.swift", "import Scheduler\n", "part of another plugin"),
-    ("Sources/Hosts/HostFiles/New.swift", "import ClusterDNS\n", "is in PluginParameters"),
-    ("Sources/Hosts/HostPlan/New.swift", "import Host\n", "is pure, but imports Host"),
+    ("Sources/Hosts/Configuration/HostFiles/New.swift", "import ClusterDNS\n",
+     "is in PluginParameters"),
+    ("Sources/Hosts/Configuration/HostPlan/New.swift", "import Host\n",
+     "is pure, but imports Host"),
     ("Sources/Plugins/Network/IngressRoutes/New.swift", "import enum Host.Files\n", "is pure, but"),
     ("docs/file.md", "[a](missing.md)\n", "no such file"),
     ("docs/heading.md", "# One\n[a](#two)\n", "no such heading"),
@@ -118,7 +121,8 @@ class CheckTests(unittest.TestCase):
                    'throw HostError(text(1) + "; run `martlet stop`")',
                    'notify(.note("see `kubectl get nodes`"))']
         text = "".join(line + "\n" for line in allowed + refused)
-        for folder, lines in ("Hosts/Launcher", ["5", "6", "7", "8", "9"]), ("Programs/CLI", []):
+        for folder, lines in (("Hosts/Supervisor/Launcher", ["5", "6", "7", "8", "9"]),
+                              ("Programs/CLI", [])):
             done = self.lint(self.write(f"Sources/{folder}/New.swift", text))
             self.assertEqual(re.findall(r"New.swift:(\d+): only the CLI", done.out), lines)
 
