@@ -7,7 +7,9 @@ import Testing
     @Test func `A follower packs its records while it ticks`() throws {
         let fixture = try CoreFixture {
             ($0.keyspace.packing, $0.keyspace.servesHistoryOnCaller) = (.eager, true)
-            $0.keyspace.packing.stepBytes = 1 << 20
+            ($0.keyspace.packing.stepBytes, $0.keyspace.packing.deltas.stepBytes) = (
+                1 << 20, 1 << 20
+            )
         }
         defer { fixture.end() }
         let put = CommitRequest.Mutation.put(
@@ -15,7 +17,9 @@ import Testing
         try fixture.follow(
             Array(repeating: .commit(CommitRequest(guards: [], mutations: [put])), count: 10))
         let keyspace = try #require(fixture.environment.keyspace)
+        let plain = keyspace.fileUsage().bytesInUse
         try fixture.tick(5)
-        #expect(keyspace.fileUsage().bytesInUse < 10 * 50_000 / 3 && keyspace.replacedBytes > 0)
+        #expect(keyspace.fileUsage().bytesInUse < plain / 3)
+        #expect(keyspace.replacedBytes > 0)
     }
 }

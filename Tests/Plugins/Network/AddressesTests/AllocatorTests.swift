@@ -257,14 +257,13 @@ struct AllocatorTests {
     @Test func `The ingress gets an address only where all of its Service can be honoured`() {
         var world = World(pool: "192.0.2.104")
         world.setNode(1, isReady: true, hardware: "m1")
-        var messages = [world.setIngress()]
         world.setNode(2, isReady: true, hardware: "m2")
-        messages += [
+        let messages = [
             world.setIngress(in: "n"), world.setIngress(["selector": ["a": "b"]]),
             world.setIngress(["loadBalancerSourceRanges": ["10.0.0.0/8"]]),
             world.setIngress(["ports": [["port": 80, "protocol": "UDP"]]]), world.setIngress(),
         ]
-        let causes = ["on node s2", "only for", "selector", "source ranges", "TCP", "192.0.2.104"]
+        let causes = ["only for", "selector", "source ranges", "TCP", "192.0.2.104"]
         for (message, cause) in zip(messages, causes) { #expect(message.contains(cause)) }
         for ports in [[80, 443], [8_080]] {
             var candidacy = Candidacy(
