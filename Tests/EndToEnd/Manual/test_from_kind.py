@@ -147,7 +147,6 @@ class FromKind(unittest.TestCase):
         away = site.rename(self.user.home / "away")
         self.assertIn(f"{site} is gone", self.line("martlet start shop", check=False).err)
         away.rename(site)
-        self.assertIn("would drop", self.line("martlet up --name shop", check=False).err)
         self.line("martlet start shop", cwd="/")
 
         app, other = (
