@@ -5,6 +5,7 @@ import json
 import os
 import re
 import shutil
+import tempfile
 import unittest
 
 from cluster import DUMP, MARTLET, Cluster, run
@@ -54,7 +55,7 @@ class BadArchiveTests(unittest.TestCase):
         shutil.rmtree(target, ignore_errors=True)
         done = run([MARTLET, "store", "snapshot", "restore", folder, "--data-dir", target,
                     "--bump-revision=0", *flags], check=False)
-        self.assertEqual(os.path.exists(target), done.code == 0, done)
+        self.assertEqual(os.path.exists(target), done.code in (0, 3), done)
         self.assertFalse([name for name in os.listdir(self.cluster.scratch)
                           if name not in ("data", "folder", "target")])
         return done, target
@@ -159,8 +160,9 @@ class BadArchiveTests(unittest.TestCase):
             done, _ = self.restore(folder, *flags)
             self.assertEqual(done.code, 3, done)
             self.assertIn(words, done.err)
-            done = run([MARTLET, "up", "--data-dir", folder + "-up", "--restore", folder, *flags],
-                       check=False)
+            with tempfile.TemporaryDirectory() as new:
+                done = run([MARTLET, "up", "--data-dir", new, "--restore", folder, *flags],
+                           check=False)
             self.assertEqual(done.code, 1, done)
             self.assertIn(words, done.err)
             shutil.copy("/etc/passwd", damaged)

@@ -1,5 +1,6 @@
 import Backup
 import Basics
+import Host
 import Keyspace
 import TestSupport
 import Testing
@@ -118,7 +119,9 @@ import Testing
         var paths: [String] = []
         for _ in 0..<3 {
             for _ in 0..<20 { try history.step() }
-            paths.append(try history.saveSnapshot())
+            let path = history.snapshots + "/1-revision-\(history.keyspace.revision).snapshot"
+            try Files.rename(try history.saveSnapshot(), to: path)
+            paths.append(path)
         }
         for (path, shortfall) in [(paths[0], nil), (paths[2], paths[2])] {
             let name = "snapshots/" + (path.split(separator: "/").last ?? "")
