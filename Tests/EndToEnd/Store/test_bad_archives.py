@@ -138,7 +138,7 @@ class BadArchiveTests(unittest.TestCase):
         last = archives(folder)[2]
         os.rename(last, folder + "/copy-of-the-last.entries")
         done, target = self.restore(folder, "--archive", folder)
-        self.assertEqual(done.code, 0, done)
+        self.assertEqual(done.code, 3, done)
         self.assertIn("copy-of-the-last.entries", done.out)
         self.assertEqual(self.state(target + "/replica-1"), self.states[1])
 
