@@ -132,7 +132,9 @@ package final class ServerSettings: Sendable {
             try directory.updateHost { $0.apiAddress = former }
             throw error
         }
-        try directory.updateSettings { $0.backups = backups }
+        try directory.updateSettings { file in
+            if file.backups != nil || backups.isGiven { file.backups = backups }
+        }
     }
 
     /// No flag removes the pool.
