@@ -29,7 +29,7 @@ package struct SupervisorLink: Sendable {
         case notice(String)
         /// It ends, and why. The log file says so too, but may lie on the very disk that is full.
         case failed(String)
-        /// Its progress counters. A supervisor of release 0.6 ignores them.
+        /// Its progress counters.
         case progress(ProgressReport)
 
         init?(line: Substring) {

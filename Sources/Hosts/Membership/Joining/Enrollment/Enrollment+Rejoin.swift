@@ -41,8 +41,7 @@ extension Enrollment {
         let response: JoinResponse = try await register(&identity, with: token, at: client)
         try Files.save(rejoinPath, text: identity.secret, mode: 0o600)
 
-        let keepsReplica: Bool = try isReplicaCurrent(
-            in: layout, memberID: response.memberID, isSameHost: identity.secret == known)
+        let keepsReplica: Bool = try isReplicaCurrent(in: layout, memberID: response.memberID)
         let hasOtherKeys: Bool =
             changesRole || (options.role == .server && !keepsReplica) || unfinished != nil
             || (try? directory.apiTrust()) != client.tls.authorityPEM
@@ -99,16 +98,12 @@ extension Enrollment {
     }
 
     /// Whether the replica on this host is the cluster's member of this name, whose votes and
-    /// acknowledgements must not be lost. A server of 0.3 sends no `memberID`.
-    private func isReplicaCurrent(
-        in layout: ClusterLayout, memberID: String?, isSameHost: Bool
-    ) throws -> Bool {
+    /// acknowledgements must not be lost.
+    private func isReplicaCurrent(in layout: ClusterLayout, memberID: String?) throws -> Bool {
         let replica = ReplicaDirectory(directory.replicaPath(1))
         guard options.role == .server else { return false }
         guard let own = try replica.readIdentity() else { return true }
-        guard own.clusterID == layout.clusterID else { return false }
-        if let memberID { return memberID == hexadecimal(own.memberID) }
-        return try isSameHost && !Files.isPresent(replica.removal)
+        return own.clusterID == layout.clusterID && memberID == hexadecimal(own.memberID)
     }
 
     /// The old replica and keys may be all that is left of writes that a restore has undone.

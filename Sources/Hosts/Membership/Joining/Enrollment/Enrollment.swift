@@ -145,8 +145,7 @@ package struct Enrollment {
             throw HostError("--store-endpoints: the servers of this cluster hold its state")
         }
         guard !host.isWitness || cluster.takesWitnesses == true else {
-            throw HostError(
-                "--witness needs servers of release 0.4 or later that hold the cluster's state")
+            throw HostError("--witness needs servers that hold the cluster's state")
         }
         network.serviceRange = cluster.serviceCIDR
         network.clusterRange = cluster.clusterCIDR

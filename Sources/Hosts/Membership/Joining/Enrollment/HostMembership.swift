@@ -109,7 +109,6 @@ package actor HostMembership {
         } catch let error as APIError where error.code == 410 {
             leaving = leaving ?? Task { [onRemoval] in await onRemoval?() }
             await leaving?.value
-            // A server of 0.3 would advise deleting the volumes.
             let (name, advice): (String, String) = (
                 host.identity.name, host.identity.rejoinAdvice
             )
