@@ -97,7 +97,7 @@ struct HelpTests {
         ("list -o xml", "the value 'xml' is invalid for '-o <output>'; give ", " list --help`"),
         ("status -o xml", "--output is text or json, not xml; see `", " status --help`"),
         ("logs --tail 20", "unknown option '--tail'; see `", " logs --help`"),
-        ("why --data-dir x", "unknown option '--data-dir'; see `", " why --help`"),
+        ("why --endpoints x", "unknown option '--endpoints'; see `", " why --help`"),
         ("why x --verbose", "name one object as KIND/NAME", " why --help`"),
         ("--generate-completion-script tcsh", "--generate-completion-script takes bash", "help`"),
     ])
