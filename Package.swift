@@ -406,7 +406,7 @@ let modules: [Target] = [
     module(
         "Programs/Inspection", "BackupFiles Encryption EtcdAPI Migration Rewinding ArgumentParser"),
     // Applies the folder of `--manifests`.
-    module("Hosts/Supervisor/ManifestFolder", "Credentials History"),
+    module("Hosts/Supervisor/ManifestFolder", "Credentials History Logging"),
     // Measures the health of hosts and members.
     module(
         "Hosts/Health/Health",
@@ -463,7 +463,7 @@ let unitTests: [Target] = [
     tests("Basics", "Basics"),
     tests("Bolt", "Bolt"),
     tests("CEL", "CEL"),
-    tests("CLI", "CLI TestSupport ArgumentParser"),
+    tests("CLI", "CLI TestSupport ArgumentParser Logging"),
     tests("ClusterDNS", "ClusterDNS"),
     tests("ClusterSettings", "ClusterSettings"),
     tests("Configuration", "Configuration"),
