@@ -18,7 +18,7 @@ GUARDED = tuple(f"Sources/{folder}/{name}" for folder, names in {
                          " NodeAgent/Port/ NodeAgent/StaticPods/ Resources/Admission/"
                          " Resources/Eviction/ Volumes/",
     "Plugins/Scheduler": "Plugins/DefaultPreemption Plugins/PodDevices",
-    "Hosts": "Maintenance/Reset ManifestFolder/",
+    "Hosts": "Health/Maintenance/Reset Supervisor/ManifestFolder/",
     "Plugins/Backups": "Destinations/Files/ClaimInventory Restoring/Clusters/ClusterFork"
                        " Restoring/Moves/ Restoring/Parts/PartObjects VolumeCopies/LocalVolume"
                        " VolumeCopies/MirrorLink",
