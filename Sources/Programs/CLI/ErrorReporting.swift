@@ -1,8 +1,25 @@
 import ArgumentParser
-import Host
+import Basics
+package import Host
 import HostFiles
 import Inspection
 import Supervisor
+
+extension HostError {
+    /// The code that docs/exit-codes.md lists for the error's kind.
+    package var exitCode: Int32 {
+        switch kind {
+        case .failed: 1
+        case .unreadableInput: 2
+        case .incomplete: 3
+        case .usage: 64
+        case .syncFailed: FatalExit.syncFailed.rawValue
+        case .foreignDirectory: FatalExit.foreignDirectory.rawValue
+        case .corrupt: FatalExit.corrupt.rawValue
+        case .childExited(let status): status
+        }
+    }
+}
 
 /// Runs a command's work and turns what goes wrong into one line and an exit code; a supervisor
 /// hears of it too. An `ExitCode` passes without a line.

@@ -1,7 +1,7 @@
 package import Basics
 import Glibc
 
-/// File operations whose errors are sentences for the terminal.
+/// File operations whose errors are sentences for the user.
 extension Files {
     package static func ensureDirectory(_ path: String, mode: UInt32) throws(HostError) {
         do { try makeDirectory(path, mode: mode) } catch {

@@ -15,8 +15,6 @@ package struct HostError: Error, CustomStringConvertible {
         case unreadableInput
         /// The result was written, but lacks what the message names.
         case incomplete
-        /// The data directory holds no cluster.
-        case noCluster(directory: String)
         /// The directory has a newer format, or belongs to another cluster or a removed host.
         case foreignDirectory
         /// A sync to disk failed, so the files cannot be trusted.
@@ -53,36 +51,5 @@ package struct HostError: Error, CustomStringConvertible {
         var error: HostError = self
         error.message = "\(context): \(message)"
         return error
-    }
-}
-
-package typealias CommandError = HostError
-
-// What the callers that still name `CommandError` need.
-extension HostError {
-    package init(_ message: String, exitCode: Int32) {
-        let kinds: [Int32: Kind] = [
-            1: .failed, 2: .unreadableInput, 3: .incomplete, 64: .usage, 70: .syncFailed,
-            71: .foreignDirectory, 72: .corrupt,
-        ]
-        self.init(message, kind: kinds[exitCode] ?? .childExited(status: exitCode))
-    }
-
-    package var exitCode: Int32 {
-        switch kind {
-        case .failed, .noCluster: 1
-        case .unreadableInput: 2
-        case .incomplete: 3
-        case .usage: 64
-        case .syncFailed: FatalExit.syncFailed.rawValue
-        case .foreignDirectory: FatalExit.foreignDirectory.rawValue
-        case .corrupt: FatalExit.corrupt.rawValue
-        case .childExited(let status): status
-        }
-    }
-
-    package var directoryWithoutCluster: String? {
-        get { if case .noCluster(let directory) = kind { directory } else { nil } }
-        set { if let newValue { kind = .noCluster(directory: newValue) } }
     }
 }
