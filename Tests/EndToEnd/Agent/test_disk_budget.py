@@ -196,9 +196,9 @@ class FullToTheLastByte(PodTools, unittest.TestCase):
         self.ready("bystander")
         for name, script in [("ends", "cat /dev/zero >/tmp/f"),
                              ("stays", "cat /dev/zero >/v/f; " + IDLE)]:
-            wait_for("the pod", lambda: self.create(pod(
-                name, container(script, volumeMounts=[mount("v", "/v")]),
-                volumes=[{"name": "v", "emptyDir": {}}])) is None, 60)
+            writer = pod(name, container(script, volumeMounts=[mount("v", "/v")]),
+                         volumes=[{"name": "v", "emptyDir": {}}])
+            wait_for("the pod", lambda item=writer: self.create(item) is None, 60)
             wait_for("a full disk", lambda: free(cluster.scratch) < 1 << 20, 60, every=0.02)
             wait_for("room", lambda: free(cluster.scratch) > 200 << 20, 90)
             self.assertEqual(self.finished(name)["phase"], "Failed")

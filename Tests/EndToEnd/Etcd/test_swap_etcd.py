@@ -329,7 +329,8 @@ class SwapEtcd(unittest.TestCase):
         etcd = Etcd()
         self.addCleanup(etcd.close)
         etcd.start()
-        for words in "put key saved", "user add root:pw", "user grant-role root root", "auth enable":
+        for words in ("put key saved", "user add root:pw", "user grant-role root root",
+                      "auth enable"):
             etcd.etcdctl(*words.split())
         login = "--user=root:pw"
         etcd.etcdctl(login, "get", "key", endpoints=etcd.endpoints[0])
