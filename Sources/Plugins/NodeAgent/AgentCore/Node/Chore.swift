@@ -69,7 +69,7 @@ extension NodeCore {
         case .imageRemoved(let failure): imageRemoved(failure: failure)
         case .measured(let reading): measured(reading)
         case .podsMeasured(let usage): evictForPressure(usage)
-        case .scratchFreed: pressure.isFreeingScratch = false
+        case .scratchFreed: scratchFreed()
         case .storageMeasured(let usages): enforceStorageLimits(usages)
         case .tokenIssued(let time): tokenIssued(at: time)
         }

@@ -8,6 +8,8 @@ struct Pressure: Sendable {
         case idle
         /// It waits for a sweep.
         case reclaiming(Shortage, imagesHelp: Bool)
+        /// A measurement would still count what `freeScratch` is deleting.
+        case awaitingScratch(Shortage)
         case measuring(Shortage)
         /// No other pod is evicted until this one has freed what it holds, or the time has come.
         case evicting(uid: String, until: MonotonicTime)
@@ -36,7 +38,9 @@ extension NodeCore {
             pressure.isMeasuringStorage = !limited.isEmpty
             if !limited.isEmpty { effects.append(.chore(.measureStorage(limited))) }
         }
-        if reading.node.hasFullDisk, !exchange(&pressure.isFreeingScratch, with: true) {
+        let isMeasuring: Bool = if case .measuring = pressure.relief { true } else { false }
+        if reading.node.hasFullDisk, !isMeasuring, !exchange(&pressure.isFreeingScratch, with: true)
+        {
             let ending: [Object] = activePods.filter { pods[$0.uid]?.lifecycle.isEnding == true }
             effects.append(.chore(.freeScratch(ending: ending)))
         }
@@ -58,7 +62,8 @@ extension NodeCore {
         case (.idle, let shortage?) where shortage.signal.isDisk:
             let imagesHelp: Bool = reading.holdsImages || shortage.signal.isOfImages
             return pressure.relief = .reclaiming(shortage, imagesHelp: imagesHelp)
-        case (.idle, let shortage?), (.reclaiming, let shortage?):
+        case (.idle, let shortage?), (.reclaiming, let shortage?),
+            (.awaitingScratch, let shortage?):
             // Memory does not wait for a slow sweep.
             if !shortage.signal.isDisk { measurePods(for: shortage) }
         default: break
@@ -87,7 +92,15 @@ extension NodeCore {
         if mayHaveHelped { pressure.relief = .idle } else { measurePods(for: shortage) }
     }
 
+    mutating func scratchFreed() {
+        pressure.isFreeingScratch = false
+        if case .awaitingScratch(let shortage) = pressure.relief { measurePods(for: shortage) }
+    }
+
     private mutating func measurePods(for shortage: Shortage) {
+        guard !shortage.signal.isDisk || !pressure.isFreeingScratch else {
+            return pressure.relief = .awaitingScratch(shortage)
+        }
         pressure.relief = .measuring(shortage)
         effects.append(.chore(.measurePods(activePods, withDisks: shortage.signal.isDisk)))
     }
