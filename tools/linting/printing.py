@@ -14,7 +14,7 @@ MAY_PRINT = ("Sources/Programs/CLI", "Sources/Programs/Inspection",
 PRINTING = re.compile(
     r"(?<![\w.])(?<!func )(?:Swift\.|Glibc\.)?(?:print|debugPrint|say|puts|fputs|perror)\("
     r"|\b(?:write\(\s*|to: )STD(?:OUT|ERR)_FILENO|\bStandardOutput\b|\bFileHandle\.standard[OE]")
-FOR_THE_USER = re.compile(r"\bHostError\(|(?<![\w)])\.(?:progress|note|warning)\(")
+FOR_THE_USER = re.compile(r"\b(?:Host|Flag)Error\(|(?<![\w)])\.(?:progress|note|warning)\(")
 # `up`, `server` and `agent` also name kinds of hosts, which is a fact and no advice.
 COMMAND = re.compile(r"`(?:kubectl|martlet(?! (?:up|server|agent)`)) ")
 

@@ -54,6 +54,8 @@ package struct ClusterLayout: Sendable, Hashable {
     package var isBootstrapped: Bool
     /// Whether the store began with the contents of another one.
     package var isRestored: Bool = false
+    /// Set once a start has written `host.json`: from then on a directory without it has lost it.
+    package var hasSettings: Bool = false
 
     /// A new cluster; `random` makes the ids.
     package static func new(
@@ -241,6 +243,7 @@ extension ClusterLayout {
             }
         }
         if isRestored { json["restored"] = true }
+        if hasSettings { json["hasSettings"] = true }
         if let externalStore { json["externalStore"] = externalStore.json }
         return json
     }
@@ -278,6 +281,7 @@ extension ClusterLayout {
         isPlaintext = try json.optionalField("plaintext", \.boolValue) ?? false
         isBootstrapped = try json.optionalField("bootstrapped", \.boolValue) ?? false
         isRestored = try json.optionalField("restored", \.boolValue) ?? false
+        hasSettings = try json.optionalField("hasSettings", \.boolValue) ?? false
         externalStore = try json.optionalField("externalStore") { ExternalStore(json: $0) }
         for node in try json.optionalField("kindLabels", \.objectValue) ?? JSONObject() {
             for label in node.value.objectValue ?? JSONObject() {

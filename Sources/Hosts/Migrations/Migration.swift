@@ -17,6 +17,7 @@ struct Migration: Sendable {
         Migration(release: "0.5", apply: markDroppedNodes),
         Migration(release: "0.6", apply: recordKindLabels),
         Migration(release: "0.7", apply: nameProcessRuntime),
+        Migration(release: "0.7", apply: renameSchedulerFlag),
         Migration(release: "0.7", apply: mergeIntoOneFile),
     ]
 
@@ -71,11 +72,25 @@ struct Migration: Sendable {
 
     /// A cluster without `runtime.json` had the process runtime, and keeps it.
     private static func nameProcessRuntime(_ files: inout OldFiles) {
-        guard files.runtime == nil, files.layout != nil,
-            files.network != nil || files.hasKubeconfig,
+        guard files.runtime == nil, let layout: ClusterLayout = files.layout,
             files.host?.path("identity", "isWitness") != true
         else { return }
-        files.runtime = ["runtime": "process"]
+        let hasRunNodes: Bool = layout.isBootstrapped && !layout.isRestored && !layout.nodes.isEmpty
+        if hasRunNodes || files.network != nil || files.hasKubeconfig {
+            files.runtime = ["runtime": "process"]
+        }
+    }
+
+    /// Two flags named the scheduler's file.
+    private static func renameSchedulerFlag(_ files: inout OldFiles) {
+        guard let flags: [String] = files.flags?["flags"]?.allStrings else { return }
+        files.flags?["flags"] = .array(
+            flags.map {
+                .string($0.replacing(/^--checked-scheduler-config=/, with: "--scheduler-config="))
+            })
+        if let origin: JSON = files.flags?.path("origins", "checked-scheduler-config") {
+            files.flags?.set(origin, at: "origins", "scheduler-config")
+        }
     }
 
     /// Each file becomes a section of `host.json`.

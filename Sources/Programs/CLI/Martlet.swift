@@ -127,7 +127,7 @@ public struct Martlet: AsyncParsableCommand {
             host.specification.kubernetes.log.apply()
             return host
         } catch let error as FlagError {
-            say(invocation.line(forMistake: "\(error)"), to: 2)
+            say(invocation.line(forMistake: advised("\(error)", error.remedy)), to: 2)
             throw ExitCode.validationFailure
         } catch {
             let code: ExitCode = reported(HostError(wrapping: error))

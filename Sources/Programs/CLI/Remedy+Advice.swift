@@ -9,6 +9,7 @@ extension Remedy {
         case .stop: "`martlet stop` stops it"
         case .startHost: "start it with `martlet server` or `martlet agent`"
         case .forget(let name): "the flag is remembered, and --forget \(name) drops it"
+        case .unset(let name): "use `martlet config unset \(name)`"
         case .replaceReplica(let number):
             "rebuild it: " + CommandWriter.current.martlet("store member replace \(number)")
         case .repeatCommand: "remove the cause, and run the same command again"

@@ -26,12 +26,15 @@ class Convergence(unittest.TestCase):
         self.data = self.home / "data"
         self.addCleanup(lambda: self.martlet("stop", "--now", "--data-dir", self.data, check=False))
 
-    def martlet(self, *words, **options):
+    def plain(self, *words, **options):
         variables = {"HOME": str(self.home), "KUBECONFIG": str(self.home / "kubeconfig"),
                      "XDG_DATA_HOME": str(self.home / ".local/share")}
+        return run([MARTLET, *map(str, words)], env=os.environ | variables, cwd=self.home,
+                   timeout=300, **options)
+
+    def martlet(self, *words, **options):
         is_named = {"shop", "--kind-config=kind.yaml"} & set(words)
-        command = [MARTLET, *map(str, words)] if is_named else command_for(self.data, words)
-        return run(command, env=os.environ | variables, cwd=self.home, timeout=300, **options)
+        return self.plain(*(words if is_named else command_for(self.data, words)[1:]), **options)
 
     def refusal(self, *words):
         done = self.martlet(*words, check=False)
@@ -211,12 +214,47 @@ class Convergence(unittest.TestCase):
         self.martlet("start", "--nodes=2", *PROCESS)
         self.martlet("stop")
         layout = self.data / "cluster.json"
-        layout.write_text(json.dumps(json.loads(layout.read_text()) | {"nodes": ["node-1"]}))
+        earlier = {"nodes": ["node-1"], "hasSettings": False}
+        layout.write_text(json.dumps(json.loads(layout.read_text()) | earlier))
         (self.data / "network.json").write_text(
             json.dumps(host_file(self.data)["network"] | {"format": 1}))
         (self.data / "host.json").unlink()
         self.martlet("start")
         self.assertEqual(self.kubectl("get", "nodes", "-o", "name"), "node/node-1\n")
+
+    def test_a_cluster_that_has_lost_its_settings_does_not_start_with_others(self):
+        self.martlet("start", *SIMULATED)
+        self.martlet("stop")
+        (self.data / "host.json").unlink()
+        self.assertIn("host.json is missing", self.martlet("start", check=False).err)
+        (self.data / "host.json").write_text('{"format": 2}')
+        self.martlet("start", *SIMULATED)
+        self.assertEqual(host_file(self.data)["runtime"]["runtime"], "simulated")
+
+    def test_a_start_says_when_plain_commands_mean_another_cluster(self):
+        for name in "shop", "default":
+            self.addCleanup(self.plain, "stop", name, check=False)
+        self.assertNotIn("still mean", self.plain("start", "shop", *SIMULATED).err)
+        store = self.plain("start", "--store-only", "--replicas=1")
+        self.assertIn("without --name default still mean the cluster shop", store.err)
+
+    def test_a_folder_for_backups_can_be_forgotten(self):
+        self.martlet("start", *SIMULATED, "--backup-dir", self.home / "elsewhere")
+        self.assertIn("--backup-dir needs a restart", self.refusal("start", "--forget=backup-dir"))
+        self.martlet("stop")
+        self.martlet("start", "--forget=backup-dir")
+        self.assertNotIn("folder", host_file(self.data).get("backups", {}))
+        advice = self.martlet("start", "--forget=backup-every", check=False).err
+        self.assertIn(f"config unset backup-every --data-dir {self.data}", advice)
+
+    def test_a_kubeconfig_that_cannot_be_read_leads_to_no_other_cluster(self):
+        (self.home / "kubeconfig").write_text("contexts: [")
+        self.assertIn(f"{self.home}/kubeconfig", self.plain("stop", check=False).err)
+
+    def test_an_empty_data_directory_is_not_the_working_directory(self):
+        for command in ("start", "up", "server", "agent"):
+            refused = self.plain(command, "--data-dir", "", check=False)
+            self.assertIn("--data-dir is empty", refused.err)
 
     def test_what_a_start_does_not_apply_is_named(self):
         stray = self.martlet("start", *SIMULATED, "--disable", "dns", "ingress", check=False)

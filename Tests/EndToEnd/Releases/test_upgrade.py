@@ -5,6 +5,7 @@ import json
 import os
 import pathlib
 import subprocess
+import tempfile
 import threading
 import unittest
 from unittest import mock
@@ -127,6 +128,18 @@ class GuideTests(test_host_runbooks.Runbook):
 
 @unittest.skipUnless(PREVIOUS, "MARTLET_TEST_PREVIOUS names the previous release's martlet")
 class MixedReleaseTests(unittest.TestCase):
+    def test_a_start_leaves_the_files_of_a_running_earlier_release_alone(self):
+        folder = pathlib.Path(self.enterContext(tempfile.TemporaryDirectory()))
+        (folder / "m.yaml").write_text("history-retention: 3d")
+        data = ("--data-dir", str(folder / "data"))
+        self.addCleanup(run, [MARTLET, "stop", *data], check=False)
+        run([PREVIOUS, "start", *data, "--replicas=1", "--runtime=simulated",
+             f"--config={folder}/m.yaml"], timeout=300)
+        run([MARTLET, "start", *data])
+        self.assertIn("needs a restart",
+                      run([MARTLET, "start", *data, "--ingress-class=a"], check=False).err)
+        self.assertFalse((folder / "data/host.json").exists())
+
     def test_each_mix_of_releases_serves_under_each_leader(self):
         cluster = self.enterContext(contextlib.closing(Cluster(nodes=0)))
         with mock.patch("cluster.MARTLET", PREVIOUS):

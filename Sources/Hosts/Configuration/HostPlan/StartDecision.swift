@@ -25,6 +25,7 @@ package enum StartDecision: Sendable, Equatable {
         let reworded: [String] = Set(wanted.remembered.flags)
             .symmetricDifference(stored.remembered.flags).map(\.name)
         var unmet: Set<String> = Self.unmetSettings(of: wanted, stored: stored)
+        unmet.formUnion(wanted.resetSettings ?? [])
         guard let record else {
             unmet.formUnion(reworded)
             self = unmet.isEmpty ? .leave : .needsRestart(unmet.sorted())
@@ -44,6 +45,12 @@ package enum StartDecision: Sendable, Equatable {
         } else {
             self = .apply(changed.sorted())
         }
+    }
+
+    /// The processes of an earlier release use their own files, so nothing is applied under them.
+    package var forEarlierRelease: StartDecision {
+        guard case .apply(let names) = self else { return self }
+        return names.isEmpty ? .leave : .needsRestart(names)
     }
 
     /// Among the settings that the directory keeps, those that are asked for with another value.

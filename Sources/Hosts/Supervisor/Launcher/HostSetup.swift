@@ -74,6 +74,7 @@ struct HostSetup {
         if let local {
             host = try LocalMembers(plan: local, machine: machine).decide(runtime, restore)
             file.network = host.network ?? file.network
+            host.layout.hasSettings = true
         } else {
             let (joined, layout) = try await enroll(shared, over: before, runtime, restore)
             (enrollment, file.member, file.network) = (joined, joined.host, joined.network)
@@ -86,6 +87,7 @@ struct HostSetup {
             file.clusterSettings = try before.file.clusterSettings
             file.backups = try BackupSettings.resolve(options.backups, in: before)
         }
+        specification.resetSettings(in: &file)
         // Such a host has no earlier settings to go back to, and needs these even if it never
         // becomes ready.
         if !before.hasLayout || restore != nil || options.rejoins {

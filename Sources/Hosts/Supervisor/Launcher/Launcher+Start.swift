@@ -136,9 +136,9 @@ extension Launcher {
     package func converge(from record: RunRecord?) throws -> HostSpecification {
         let checksums: [String: UInt32] = specification.fileChecksums()
         let stored: HostSpecification = try storedSpecification()
-        switch StartDecision(
+        let decision = StartDecision(
             wanted: specification, record: record, stored: stored, checksums: checksums)
-        {
+        switch directory.load().hasOldFiles ? decision.forEarlierRelease : decision {
         case .needsRestart(let names):
             throw HostError(
                 "\(alreadyRunning), and a change of \(Self.list(names)) needs a restart",

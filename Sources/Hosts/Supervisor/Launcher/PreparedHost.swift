@@ -18,7 +18,7 @@ import Supervisor
 struct PreparedHost: Sendable {
     /// What was asked for, completed by what the directory has decided.
     let specification: HostSpecification
-    let layout: ClusterLayout
+    var layout: ClusterLayout
     let runtime: RuntimeSettings
     /// Nil for a local cluster.
     let member: HostSettings?

@@ -13,6 +13,8 @@ package enum Remedy: Sendable, Equatable, Codable {
     case startHost
     /// Return this remembered setting to its default.
     case forget(String)
+    /// Return this setting of the whole cluster to its default.
+    case unset(String)
     /// Rebuild the replica with this number.
     case replaceReplica(Int)
     /// Remove the cause, and repeat the command.

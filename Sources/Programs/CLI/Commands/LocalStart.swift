@@ -74,5 +74,12 @@ final class LocalStart: Sendable {
             printNotice(.note("to use kubectl without sudo, run `martlet kubeconfig --merge`"))
         case nil: break
         }
+        let implied = FoundCluster(given: nil, context: Kubeconfig.current?.usableDirectory)
+        if isStarted, !implied.directory.isSame(as: directory), implied.directory.holdsCluster {
+            let other: String = NamedCluster(at: implied.directory)?.name ?? implied.directory.path
+            let flag: String =
+                named.map { "--name " + $0.name } ?? "--data-dir " + shellQuoted(directory.path)
+            printNotice(.note("commands without \(flag) still mean the cluster \(other)"))
+        }
     }
 }

@@ -62,7 +62,12 @@ package struct FoundCluster: Equatable, Sendable {
                 "a command that deletes data does not take the cluster of the current context;"
                     + " add \(flag) if you mean it")
         }
-        guard source == .host, !directory.holdsCluster else { return }
+        guard source == .host else { return }
+        do { try Kubeconfig.requireReadable() } catch {
+            throw HostError(
+                "\(error.message); correct it, or name the cluster with --name or --data-dir")
+        }
+        if directory.holdsCluster { return }
         let context: Context? = Kubeconfig.current.map {
             $0.dataDirectory == nil ? .foreign($0.contextName) : .ofUser($0.contextName)
         }

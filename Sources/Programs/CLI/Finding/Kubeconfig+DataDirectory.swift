@@ -24,6 +24,17 @@ extension Kubeconfig {
         return KubeconfigFile(file, path: homePath).currentContext != nil
     }
 
+    /// Throws if a file that may hold the current context cannot be read. The host's own
+    /// kubeconfig leads to the host in any case.
+    static func requireReadable() throws(HostError) {
+        let listed: [String]? = variable("KUBECONFIG")?.split(separator: ":").map(String.init)
+        let ofHost: String = DataDirectory(DataDirectory.hostDefault).kubeconfigPath
+        let usual: [String] = (try? [CallingUser.home() + "/.kube/config"]) ?? []
+        for path in listed ?? usual where path != ofHost {
+            _ = try UserKubeconfig.read(path)
+        }
+    }
+
     /// As `dataDirectory`, but nil if this process is root's and the cluster is not: root would
     /// leave files there that the cluster's owner cannot change.
     var usableDirectory: DataDirectory? {

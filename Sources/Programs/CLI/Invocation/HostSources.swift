@@ -33,6 +33,8 @@ struct HostSources {
         sources = typed
         try readConfig()
         let dataDir: String? = sources.merged().flags.value(of: "data-dir")
+        // An unset variable must not name the working directory.
+        if dataDir == "" { throw FlagError("--data-dir is empty") }
         if sources.command.isLocal {
             try findLocalCluster(named: others.first, dataDir: dataDir)
         } else {

@@ -88,6 +88,18 @@ struct MigrationTests {
         )
     }
 
+    @Test(arguments: [true, false])
+    func aClusterThatHasRunKeepsTheProcessRuntimeWithoutItsKeys(isRestored: Bool) throws {
+        try write([:])
+        try directory.updateLayout { ($0.isBootstrapped, $0.isRestored) = (true, isRestored) }
+        #expect(try directory.load().file.runtime?.kind == (isRestored ? nil : .process))
+    }
+
+    @Test func theSchedulersFileKeepsItsPlaceUnderTheOneFlag() throws {
+        try write(["flags.json": #"{"format":1,"flags":["--checked-scheduler-config=/s.yaml"]}"#])
+        #expect(try directory.load().remembered.flags == ["--scheduler-config=/s.yaml"])
+    }
+
     @Test func aDirectoryThatNeverRanHasNothingToMigrate() throws {
         try write([:])
         try directory.migrate()

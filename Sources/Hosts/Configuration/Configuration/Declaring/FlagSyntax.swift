@@ -1,10 +1,14 @@
 import ClusterSettings
+package import Supervisor
 
 /// A mistake in the flags or in a configuration file.
 package struct FlagError: Error, CustomStringConvertible {
     package let description: String
+    package let remedy: Remedy?
 
-    package init(_ description: String) { self.description = description }
+    package init(_ description: String, remedy: Remedy? = nil) {
+        (self.description, self.remedy) = (description, remedy)
+    }
 }
 
 package enum FlagForm: Sendable {

@@ -41,6 +41,8 @@ package struct HostSetting: Sendable {
     private(set) var copy: (@Sendable (HostSpecification, inout HostSpecification) -> Void)?
     /// Reads the value that the data directory keeps. It is empty if there is none.
     private(set) var keptTexts: (@Sendable (StoredHost) throws -> [String])?
+    /// Removes that value. It is nil if the host would not work without it.
+    private(set) var reset: (@Sendable (inout HostFile) -> Void)?
 
     /// A setting whose value replaces a field.
     init<Value: Equatable & Sendable>(
@@ -96,6 +98,10 @@ extension HostSetting {
     /// The directory keeps the value, which `stored` returns as the texts of the flag.
     func kept(_ stored: @escaping @Sendable (StoredHost) throws -> [String]) -> HostSetting {
         with { ($0.memory, $0.keptTexts) = (.kept, stored) }
+    }
+
+    func forgotten(by reset: @escaping @Sendable (inout HostFile) -> Void) -> HostSetting {
+        with { $0.reset = reset }
     }
 
     /// Puts these settings under one heading of the help.

@@ -79,6 +79,11 @@ package struct FlagSources: Sendable {
         take(config.filter(countsInConfig), from: .configFile, in: folder)
         take(kind, from: .kindFile)
         merged.dropped = forgotten.union(withdrawn).subtracting(merged.sources.keys)
+        // A list that the file leaves empty replaces the one that the directory keeps.
+        merged.dropped.formUnion(
+            config.names.subtracting(merged.flags.names).filter {
+                table[$0]?.memory == .kept && table[$0]?.form == .repeatable
+            })
         if merged.flags.contains("--no-store-only")
             || endsStoreOnly && merged.sources["store-only"] == nil
         {

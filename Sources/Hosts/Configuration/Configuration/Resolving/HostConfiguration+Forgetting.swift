@@ -1,5 +1,6 @@
-import HostFiles
+package import HostFiles
 import PluginParameters
+package import Supervisor
 
 /// Returns settings to their defaults. A repeated one only has to be left out. One that the
 /// directory keeps has to be overwritten, and most of those cannot go without losing data.
@@ -10,23 +11,32 @@ extension HostConfiguration {
     ]
 
     /// Throws unless every name of `--forget` has a default to return to.
-    func checkForgotten(_ names: Set<String>) throws(FlagError) {
+    func checkForgotten(_ asked: FlagSources) throws(FlagError) {
+        // A saved flag can go even if this release does not know it.
+        let names: Set<String> = asked.forgotten.subtracting(asked.remembered.flags.names)
         for name in names.sorted() where !RememberedEnvironment.names.contains(name) {
-            let isResettable: Bool = Self.ofRuntime.contains(name) || name == "proxy-mode"
+            let isResettable: Bool =
+                Self.ofRuntime.contains(name) || name == "proxy-mode" || table[name]?.reset != nil
             switch table[name]?.memory {
             case .repeated?: continue
             case .kept? where isResettable: continue
             case .kept?:
                 throw FlagError("--forget \(name): this setting has no default; give it a value")
             case .cluster?:
-                throw FlagError("--forget \(name): use `martlet config unset \(name)`")
+                throw FlagError(
+                    "--forget \(name): this is a setting of the whole cluster", remedy: .unset(name)
+                )
             case .once?, nil: throw FlagError("--forget: the host remembers no flag --\(name)")
             }
         }
     }
 
-    /// Completes the runtime's settings from the stored ones, less those that are dropped.
+    /// Notes which stored values go, and completes the runtime's settings from the others.
     mutating func reset(_ dropped: Set<String>) throws {
+        let reset: [String] = try dropped.sorted().filter { name in
+            try table[name]?.reset != nil && table[name]?.keptTexts?(stored).isEmpty == false
+        }
+        specification.resetSettings = reset.isEmpty ? nil : reset
         // A joined host has its default from the server that it joined.
         if dropped.contains("proxy-mode"), specification.local != nil {
             specification.kubernetes.network.proxyMode = .nftables
@@ -42,5 +52,14 @@ extension HostConfiguration {
         if dropped.contains("registries") { runtime.registries = nil }
         asked.kind = nil
         specification.options.runtime = runtime.applying(asked).request
+    }
+}
+
+extension HostSpecification {
+    /// Removes the stored values of `resetSettings`.
+    package func resetSettings(in file: inout HostFile) {
+        for setting in SettingTable.all where resetSettings?.contains(setting.name) == true {
+            setting.reset?(&file)
+        }
     }
 }

@@ -15,7 +15,7 @@ extension HostConfiguration {
     }
 
     func check(_ asked: FlagSources) throws(FlagError) {
-        try checkForgotten(asked.forgotten)
+        try checkForgotten(asked)
         try refuse(
             "--forget is for a whole host, and this runs a single process",
             if: has("forget") && !asked.command.isLocal && !facts.runsJoinedHost)
@@ -166,7 +166,7 @@ extension HostConfiguration {
             try refuse(
                 "pass --cluster-init on the first server and --server on others", if: has("server"))
             try refuse(
-                "--cluster-init takes no token; run `martlet token create` once it is ready",
+                "--cluster-init takes no token: the cluster makes tokens once it is ready",
                 if: has("token") || has("token-file"))
             try refuse(
                 "a witness joins a cluster: pass --server, not --cluster-init", if: has("witness"))

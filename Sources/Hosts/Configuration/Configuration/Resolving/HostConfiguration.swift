@@ -1,6 +1,7 @@
 package import Basics
 import ClusterSettings
 package import HostFiles
+package import Supervisor
 
 /// What resolving needs to know about this process and its machine.
 package struct HostFacts: Sendable {
@@ -44,7 +45,9 @@ package struct HostConfiguration: Sendable {
     {
         let merged: FlagSources.Merged = asked.merged()
         if let stray = merged.flags.first(where: { asked.table[$0.name] == nil }) {
-            throw FlagError("unknown option '--\(stray.name)'")
+            let isSaved: Bool = merged.sources[stray.name] == .saved
+            throw FlagError(
+                "unknown option '--\(stray.name)'", remedy: isSaved ? .forget(stray.name) : nil)
         }
         var host = HostSpecification(
             directory: stored.directory, local: asked.command.isLocal ? LocalOptions() : nil,

@@ -18,6 +18,8 @@ package struct HostSpecification: Codable, Sendable, Equatable {
     package var ingressClasses: [String] = []
     /// Whether a cluster that a joined host founds is one for development.
     package var isForDevelopment: Bool = false
+    /// The names of the settings whose stored values return to their defaults.
+    package var resetSettings: [String]?
     /// What the next start repeats.
     package var remembered: RememberedFlags = RememberedFlags()
 

@@ -21,7 +21,8 @@ extension HostSetting {
         HostSetting(
             "backup-dir", \.options.backups.folder, .path,
             "Directory for scheduled backups. (default: DATA-DIR/backups)"
-        ).kept { [try $0.backups.folder].compactMap { $0 } },
+        ).kept { [try $0.backups.folder].compactMap { $0 } }
+            .forgotten { $0.backups?.folder = nil },
         HostSetting(
             "backup-volumes", \.options.backups.hasVolumes, .invertible,
             "Whether backups hold the local volumes of all nodes."

@@ -18,7 +18,8 @@ extension HostSetting {
         HostSetting(
             "tls-san", \.options.tlsNames, .list(tlsNames),
             "Further name or address for the API's certificate; repeatable."
-        ).needs(.controlPlane).kept { try $0.joined?.tlsNames ?? [] },
+        ).needs(.controlPlane).kept { try $0.joined?.tlsNames ?? [] }
+            .forgotten { $0.member?.tlsNames = [] },
         HostSetting(
             "api-address", \.options.apiAddress,
             FlagSyntax<IPAddress?>.one(apiAddress) { " is an IPv4 unicast address, not \($0)" }

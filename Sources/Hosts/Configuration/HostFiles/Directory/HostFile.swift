@@ -1,8 +1,10 @@
 package import Basics
 package import ClusterSettings
 import Documents
+import Glibc
 import Host
 import Migrations
+import Supervisor
 
 /// `DATA-DIR/host.json`: the one file with a host's settings. The hosts of a local cluster share it.
 ///
@@ -68,7 +70,14 @@ extension DataDirectory {
             let (found, old): (HostFile?, OldFiles?) = try readHostFile()
             var file: HostFile = found ?? HostFile()
             try change(&file)
-            if file != found ?? HostFile() { try save(file, replacing: old) }
+            guard file != found ?? HostFile() else { return file }
+            // A supervisor of this release converts the files first. An earlier one still uses them.
+            if old != nil, let holder = RunningSupervisor(lockPath: lockPath),
+                holder.pid != getpid()
+            {
+                throw HostError("\(path) still runs with an earlier release; restart it first")
+            }
+            try save(file, replacing: old)
             return file
         }
     }
@@ -87,6 +96,11 @@ extension DataDirectory {
     package func migrate() throws {
         try FolderLock.replacing(hostPath) {
             let (file, old): (HostFile?, OldFiles?) = try readHostFile()
+            if try layoutFile.get()?.hasSettings == true, try !Files.isPresent(hostPath) {
+                throw HostError(
+                    "\(hostPath) is missing, and with it the cluster's runtime, ranges and flags;"
+                        + #" put it back, or write {"format": 2} there and give the flags again"#)
+            }
             guard let file else { return }
             // The last run may have ended before it removed the old files.
             if old == nil { OldFiles.remove(from: self) } else { try save(file, replacing: old) }

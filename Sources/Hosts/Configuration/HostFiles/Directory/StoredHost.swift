@@ -14,6 +14,8 @@ package struct StoredHost: Sendable {
     package var isIsolated: Bool = false
     package var hasSecretsKey: Bool = false
     package var hasKubeconfig: Bool = false
+    /// Whether the settings are still in the files of an earlier release.
+    package var hasOldFiles: Bool = false
 
     package var layoutFile: StateFile<ClusterLayout> = .absent
     package var hostFile: StateFile<HostFile> = .absent
@@ -85,6 +87,7 @@ extension DataDirectory {
         do {
             let (file, old): (HostFile?, OldFiles?) = try readHostFile()
             stored.hostFile = file.map(StateFile.present) ?? .absent
+            stored.hasOldFiles = old != nil
             if let layout: ClusterLayout = old?.layout { stored.layoutFile = .present(layout) }
         } catch {
             stored.hostFile = .unreadable(error)
