@@ -1,6 +1,6 @@
 package import HostFiles
 import PluginParameters
-package import Supervisor
+import Supervisor
 
 /// Returns settings to their defaults. A repeated one only has to be left out. One that the
 /// directory keeps has to be overwritten, and most of those cannot go without losing data.

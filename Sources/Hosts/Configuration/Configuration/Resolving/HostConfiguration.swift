@@ -1,7 +1,7 @@
 package import Basics
 import ClusterSettings
 package import HostFiles
-package import Supervisor
+import Supervisor
 
 /// What resolving needs to know about this process and its machine.
 package struct HostFacts: Sendable {
