@@ -253,7 +253,7 @@ class EtcdFlagTests(unittest.TestCase):
     def test_a_folder_keeps_to_its_kind_of_store(self):
         etcd = Etcd(members=1)
         self.addCleanup(etcd.close)
-        cluster = Cluster(nodes=0, replicas=1, flags=["--store-only"])
+        cluster = Cluster(nodes=0, replicas=1)
         self.addCleanup(cluster.close)
         cluster.up()
         cluster.stop()

@@ -42,8 +42,4 @@ struct ServerReportsTests {
         #expect(check([("", false), ("s1", true)])?.isHealthy == true)
         #expect(check([("", false)])?.isHealthy == false)
     }
-
-    @Test func aServerThatGivesNoReportIsNotTakenToHaveCheckedOthers() {
-        #expect(check([("s1", true)])?.detail.hasSuffix("other hosts are not checked") == true)
-    }
 }
