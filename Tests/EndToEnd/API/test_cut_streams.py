@@ -45,6 +45,8 @@ class CutStreams(PodTools, unittest.TestCase):
         self.cluster.up()
         self.cluster.kubectl("create", "rolebinding", "all", "--clusterrole=cluster-admin",
                              "--group=system:authenticated")
+        self.cluster.kubectl("label", "namespace", "default",
+                             "pod-security.kubernetes.io/enforce=privileged")
         self.create(pod("db", container(SERVER), restartPolicy="Always"))
         self.ready("db")
 
