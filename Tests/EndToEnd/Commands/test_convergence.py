@@ -251,6 +251,14 @@ class Convergence(unittest.TestCase):
         (self.home / "kubeconfig").write_text("contexts: [")
         self.assertIn(f"{self.home}/kubeconfig", self.plain("stop", check=False).err)
 
+    def test_a_start_that_cannot_give_kubectl_its_context_fails(self):
+        (self.home / "kubeconfig").write_text("contexts: [")
+        self.addCleanup(self.plain, "stop", "shop", check=False)
+        for _ in "started", "already running":
+            done = self.plain("start", "shop", *SIMULATED, check=False)
+            self.assertEqual(done.code, 3)
+            self.assertIn("the cluster runs, but got no context", done.err)
+
     def test_an_empty_data_directory_is_not_the_working_directory(self):
         for command in ("start", "up", "server", "agent"):
             refused = self.plain(command, "--data-dir", "", check=False)

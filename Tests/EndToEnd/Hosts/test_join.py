@@ -206,6 +206,19 @@ class VariantTests(unittest.TestCase):
         self.addCleanup(self.lan.close)
         self.s1 = self.lan.add("s1")
 
+    def test_a_name_stays_in_the_certificate_until_it_is_forgotten(self):
+        def certified():
+            context = ssl.create_default_context(cafile=self.s1.data / "pki/api-ca.crt")
+            with context.wrap_socket(socket.socket(), server_hostname=self.s1.address) as client:
+                client.connect((self.s1.address, 6443))
+                return ("DNS", "api.test") in client.getpeercert()["subjectAltName"]
+
+        for flags, expected in ((("--cluster-init", "--tls-san=api.test", *PROCESS), True),
+                                ((), True), (("--forget=tls-san",), False), ((), False)):
+            self.s1.start("server", *flags).ready()
+            self.assertEqual(certified(), expected, flags)
+            self.s1.stop()
+
     def test_state_in_etcd(self):
         etcd = Etcd(members=1, tls=True, host=SWITCH)
         self.addCleanup(etcd.close)

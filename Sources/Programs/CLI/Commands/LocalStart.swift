@@ -47,7 +47,8 @@ final class LocalStart: Sendable {
     /// Gives the user the cluster's context, and prints the ready line if it has just started.
     ///
     /// - Parameter addContext: does that for a named cluster, and returns a line that says so.
-    func finish(isStarted: Bool, addContext: (NamedCluster) throws -> String) {
+    /// - Throws: if the cluster got no context, because kubectl then still means another one.
+    func finish(isStarted: Bool, addContext: (NamedCluster) throws -> String) throws(HostError) {
         defer { lock.withLock { $0.take() }?.release() }
         let hasKubernetes: Bool = (try? directory.load().layout)?.isStoreOnly == false
         let context: Result<String, any Error>? =
@@ -68,8 +69,9 @@ final class LocalStart: Sendable {
         case .success(let line)?: say(line)
         case .failure(let error)?:
             let file: String = shellQuoted(directory.kubeconfigPath)
-            printNotice(.warning("the cluster runs, but got no context: \(error)"))
-            printNotice(.note("kubectl reaches it with --kubeconfig \(file)"))
+            throw HostError(
+                "the cluster runs, but got no context: \(error); "
+                    + "kubectl reaches it with --kubeconfig \(file)", kind: .incomplete)
         case nil where hasKubernetes && CallingUser.isBehindSudo:
             printNotice(.note("to use kubectl without sudo, run `martlet kubeconfig --merge`"))
         case nil: break

@@ -44,12 +44,13 @@ struct StartCommand: HostCommand {
             }
             switch outcome {
             case .started(let unfinished):
-                start.finish(isStarted: true) { try $0.addContext() }
+                let finished = Result { try start.finish(isStarted: true) { try $0.addContext() } }
                 if let unfinished { throw unfinished }
+                try finished.get()
             case .converged(let pid):
                 let path: String = start.specification.directory.path
                 say("the cluster in \(path) is already running (process \(pid))")
-                start.finish(isStarted: false) { try $0.addContext() }
+                try start.finish(isStarted: false) { try $0.addContext() }
             }
         }
     }

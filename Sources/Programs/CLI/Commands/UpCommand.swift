@@ -34,7 +34,11 @@ struct UpCommand: HostCommand {
             do {
                 try await Launcher(start.specification) { event in
                     guard case .ready = event else { return start.printer.show(event) }
-                    start.finish(isStarted: true, addContext: Self.addContext)
+                    do throws(HostError) {
+                        try start.finish(isStarted: true, addContext: Self.addContext)
+                    } catch {
+                        printNotice(.warning(error.message))
+                    }
                 }.run()
             } catch {
                 start.fail()
