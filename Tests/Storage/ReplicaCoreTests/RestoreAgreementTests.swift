@@ -23,7 +23,7 @@ import Testing
         }
 
         func standing(of id: UInt64) -> PeerStanding {
-            let record = all[id]!.record
+            let record = all[id]?.record ?? RestoreAgreement.Record()
             if running.contains(id), let agreed = record.agreedID {
                 return PeerStanding(clusterID: agreed, memberID: id, phase: .member)
             }

@@ -5,7 +5,7 @@ import ReplicaCore
 extension Simulation {
     private static let announcementNumber: UInt64 = 1
 
-    /// In an eighth of the seeds, one founder stands for the previous release during half of the steps.
+    /// In an eighth of the seeds, one founder acts as the previous release for half of the steps.
     private var olderMember: UInt64? {
         guard options.seed % 8 == 5, scenario.replicas > 1, steps < options.steps / 2 else {
             return nil

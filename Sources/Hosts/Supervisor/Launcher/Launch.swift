@@ -1,3 +1,4 @@
+import Basics
 import Configuration
 package import Host
 import HostFiles
@@ -13,6 +14,7 @@ package final class Launch: @unchecked Sendable {
     private let executor: PlanExecutor
     private let reporter: RunReporter?
     private let report: (HostEvent) -> Void
+    private let owner = OwningThread()
     private var obstacles: [Obstacle] = []
     private var failures: [HostPlan.Failure] = []
     private var hasServed: Bool = false
@@ -27,6 +29,7 @@ package final class Launch: @unchecked Sendable {
 
     /// Call it when the servers answer.
     package func noteServing() throws(HostError) {
+        owner.assertCurrent()
         hasServed = true
         let layout: ClusterLayout = try wanted.directory.load().layout
         try wanted.directory.updateLayout { $0.isBootstrapped = true }
@@ -36,6 +39,7 @@ package final class Launch: @unchecked Sendable {
 
     /// Call it when every process is ready, with what they have to tell the user.
     package func noteReady(_ notices: [Notice]) throws(HostError) {
+        owner.assertCurrent()
         hasBeenReady = true
         if let url: String = host.dashboardURL { report(.dashboard(url)) }
         for notice in host.notices + notices { report(.notice(notice)) }
@@ -49,6 +53,7 @@ package final class Launch: @unchecked Sendable {
     }
 
     func note(_ ofChildren: [Obstacle]) {
+        owner.assertCurrent()
         let all: [Obstacle] = host.conflicts + ofChildren
         reporter?.note(all)
         if exchange(&obstacles, with: all) != all { report(.obstacles(all)) }
@@ -56,6 +61,7 @@ package final class Launch: @unchecked Sendable {
 
     /// Call it when the processes have ended.
     package func end() {
+        owner.assertCurrent()
         if !hasBeenReady { host.undoSettings(hasServed: hasServed, with: executor) }
     }
 

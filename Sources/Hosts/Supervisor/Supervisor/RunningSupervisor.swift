@@ -28,7 +28,7 @@ package struct RunningSupervisor {
         return ["martlet-server", "martlet-agent"].first { groups.contains("/\($0).service") }
     }
 
-    /// Whether it takes `Supervisor.drainSignal`, which would kill one whose pods do not end with it.
+    /// Whether it takes `Supervisor.drainSignal`, which would kill one whose pods outlive it.
     package var drainsPods: Bool {
         let lines = (Files.kernelText("/proc/\(pid)/status") ?? "").split(separator: "\n")
         let mask = lines.first { $0.hasPrefix("SigCgt:") }?.suffix(16)

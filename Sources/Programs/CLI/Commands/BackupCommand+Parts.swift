@@ -178,7 +178,8 @@ extension BackupCommand {
             let target: PartName = preview.target
             let objects = preview.originOfObjects.map { ["\(target) gets its objects from \($0)"] }
             let volumes: [String] = preview.volumes.map {
-                "claim \(target.namespace)/\($0.claim) gets its data on \($0.node) from \($0.origin)"
+                "claim \(target.namespace)/\($0.claim) gets its data on \($0.node) "
+                    + "from \($0.origin)"
             }
             return (objects ?? []) + volumes + preview.notes.map { "note: \($0)" }
                 + preview.warnings.map { "warning: \($0)" }

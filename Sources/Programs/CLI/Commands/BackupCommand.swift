@@ -115,7 +115,8 @@ struct BackupCommand: ParsableCommand {
             if let copySource { throw HostError.possiblyBehind(saved, from: copySource) }
             guard !report.mayLackWrites else {
                 throw HostError(
-                    "\(saved) is saved, but the store's files are damaged, so it may lack acknowledged writes",
+                    "\(saved) is saved, but the store's files are damaged, so it may lack "
+                        + "acknowledged writes",
                     kind: .incomplete)
             }
             guard !report.isComplete else { return }

@@ -137,8 +137,8 @@ private func encoded(_ stored: StoredSettings) throws -> String {
         }
         #expect(
             try encoded(stored.forHosts)
-                == #"{"format":1,"history":[],"own":{},"servers":{"a":{"flags":{"backup-keep":"1"},"#
-                + #""id":"a"}},"values":{"pod-topology-labels":"true","#
+                == #"{"format":1,"history":[],"own":{},"servers":{"a":{"flags":{"#
+                + #""backup-keep":"1"},"id":"a"}},"values":{"pod-topology-labels":"true","#
                 + #""standard-kubelet-port":"true"}}"#)
     }
 

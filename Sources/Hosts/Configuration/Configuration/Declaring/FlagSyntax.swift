@@ -1,5 +1,6 @@
 import ClusterSettings
-package import Supervisor
+
+package import enum Supervisor.Remedy
 
 /// A mistake in the flags or in a configuration file.
 package struct FlagError: Error, CustomStringConvertible {

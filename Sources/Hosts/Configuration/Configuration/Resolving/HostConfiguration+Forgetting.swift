@@ -1,6 +1,7 @@
 package import HostFiles
 import PluginParameters
-import Supervisor
+
+import enum Supervisor.Remedy
 
 /// Returns settings to their defaults. A repeated one only has to be left out. One that the
 /// directory keeps has to be overwritten, and most of those cannot go without losing data.

@@ -1,7 +1,8 @@
 package import Basics
 import ClusterSettings
 package import HostFiles
-import Supervisor
+
+import enum Supervisor.Remedy
 
 /// What resolving needs to know about this process and its machine.
 package struct HostFacts: Sendable {

@@ -6,7 +6,7 @@ import Host
 import Migrations
 import Supervisor
 
-/// `DATA-DIR/host.json`: the one file with a host's settings. The hosts of a local cluster share it.
+/// `DATA-DIR/host.json`: the one file with a host's settings. A local cluster's hosts share it.
 ///
 /// A section is nil until a start has decided it.
 package struct HostFile: Codable, Sendable, Equatable {
@@ -71,7 +71,7 @@ extension DataDirectory {
             var file: HostFile = found ?? HostFile()
             try change(&file)
             guard file != found ?? HostFile() else { return file }
-            // A supervisor of this release converts the files first. An earlier one still uses them.
+            // This release's supervisor converts the files first. An earlier one still uses them.
             if old != nil, let holder = RunningSupervisor(lockPath: lockPath),
                 holder.pid != getpid()
             {

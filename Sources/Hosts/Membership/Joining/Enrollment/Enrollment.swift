@@ -8,10 +8,10 @@ import Objects
 import PluginParameters
 package import Supervisor
 
-/// Makes a host a member of a cluster of several machines: it founds one, joins one, or starts again.
+/// Makes a host a member of a multi-host cluster: it founds one, joins one, or starts again.
 ///
-/// Everything that can be checked is checked before the cluster or the directory changes. The caller
-/// saves the resulting settings and layout, and then calls `finish`.
+/// Everything that can be checked is checked before the cluster or the directory changes. The
+/// caller saves the resulting settings and layout, and then calls `finish`.
 package struct Enrollment {
     let hostFiles: StoredHost
     let plan: JoinedPlan

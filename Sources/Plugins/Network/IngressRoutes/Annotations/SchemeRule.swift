@@ -12,7 +12,7 @@ enum SchemeRule: Sendable {
         "web": false, "http": false, "websecure": true, "https": true,
     ]
 
-    /// - Parameter nginxHosts: those with a certificate, if the Ingress is written for ingress-nginx.
+    /// - Parameter nginxHosts: those with a certificate, if the Ingress is meant for nginx.
     init(_ reader: inout AnnotationReader, hasTLS: Bool, nginxHosts: Set<String>) {
         // Charts set several of these, and their users change only that of ingress-nginx.
         func first(_ names: String...) -> Bool? {

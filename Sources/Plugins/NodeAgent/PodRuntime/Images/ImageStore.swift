@@ -110,7 +110,7 @@ public struct ImageStore: Sendable {
         _ = try await ctr(["unmount", "--rm"] + snapshotterOption + [path])
     }
 
-    /// The folder with what a container of the private containerd has written. It asks for no write.
+    /// The folder with what a container of the private containerd has written. This only reads.
     package func writableLayer(of id: String, in files: ContainerdFiles) async throws -> String? {
         guard let snapshotter else { return nil }
         let output: Bytes = try await ctr(snapshotterOption + ["mounts", "/", id], of: "snapshots")

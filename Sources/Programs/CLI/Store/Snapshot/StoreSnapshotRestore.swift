@@ -90,7 +90,7 @@ struct StoreSnapshotRestore: ParsableCommand {
             place.seed = { snapshot, directory in
                 var layout: ClusterLayout = layout
                 if layout.replicas.count > 1 {
-                    // By this id the members recognize each other, until they agree on a random one.
+                    // The members know each other by this id, until they agree on a random one.
                     let revision: Int64 = try SnapshotFile.header(snapshot).revision
                     layout.clusterID = EtcdIdentity.cluster(members: [
                         layout.clusterID, UInt64(truncatingIfNeeded: revision),
