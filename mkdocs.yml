@@ -78,11 +78,7 @@ nav:
       - Commands and configuration:
           - reference/commands.md
           - reference/local-clusters.md
-          - reference/rootless.md
-          - reference/kind-files.md
-          - reference/test-clusters.md
-          - reference/remembered-flags.md
-          - reference/settings.md
+          - reference/configuration.md
           - reference/hosts.md
           - exit-codes.md
       - Kubernetes API:

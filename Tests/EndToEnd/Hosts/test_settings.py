@@ -94,7 +94,7 @@ class OneMachine(unittest.TestCase):
             self.assertIn(reason, refusal.err)
         self.assertEqual(len(self.martlet("config", "history").out.splitlines()), 1)
 
-        guide = pathlib.Path(ROOT, "docs/reference/settings.md").read_text()
+        guide = pathlib.Path(ROOT, "docs/reference/configuration.md").read_text()
         for line in re.findall(r"^martlet (.*)", guide, re.MULTILINE):
             self.martlet(*shlex.split(line, comments=True))
         self.assertEqual(self.value("backup-every"), "1h")

@@ -21,7 +21,7 @@ PAGES = {
     "docs/runbooks/lost-quorum.md": (RECOVER, ON_A_HOST),
     "docs/guides/hosts.md": (DRAIN, REMOVE, TOKEN),
     "docs/reference/hosts.md": (ROTATE,),
-    "docs/reference/settings.md": (SET,),
+    "docs/reference/configuration.md": (SET,),
     "docs/guides/restore-a-part.md": (PART,),
     "docs/reference/commands.md": (MEMBERS, MOVE),
 }
