@@ -4,7 +4,7 @@ import Kinds
 public import ObjectCache
 import Objects
 
-/// The memory of one network process, for any thread. See docs/reference/network-memory.md.
+/// The memory of one network process, for any thread. See docs/reference/limits.md.
 public final class SharedBudget: Sendable {
     /// The parts have separate limits. Otherwise refusing a route would free the memory of its
     /// endpoints, which would admit the route again.
