@@ -1,4 +1,4 @@
-"""A local volume moves to another node: docs/reference/volume-moves.md."""
+"""A local volume moves to another node: docs/reference/volumes.md."""
 
 import contextlib
 import json
@@ -151,7 +151,7 @@ class MoveTests(unittest.TestCase):
         old, content = self.volume("logs"), os.urandom(3 << 20)
         (old / "file").write_bytes(content)
         os.chown(old / "file", 70, 71)
-        [(_, [line])] = blocks("docs/reference/volume-moves.md")["Move a PVC"]
+        [(_, [line])] = blocks("docs/reference/volumes.md")["Move a PVC"]
         self.assertIn("move together", self.martlet(line.removeprefix("martlet"), input="y\n").out)
         self.assertEqual(self.runs_with_every_row("data-db-0"), "node-2")
         new = self.storage / self.volume("logs").name / "file"

@@ -1,6 +1,6 @@
 public import Basics
 
-/// How a server puts an idle tunnel aside and gets it back. See docs/reference/streams.md.
+/// How a server puts an idle tunnel aside and gets it back. See docs/internals/streams.md.
 public enum TunnelParking {
     /// The server posts its name to this path of the tunnel. With the answer 200, the agent
     /// promises to dial again when it is asked, and the server may close the tunnel.
