@@ -93,7 +93,6 @@ nav:
           - reference/volumes.md
       - Network:
           - reference/network.md
-          - reference/host-networks.md
           - reference/network-policies.md
           - reference/ingress.md
           - reference/ingress-nginx.md
