@@ -99,7 +99,6 @@ nav:
       - Access:
           - security.md
           - reference/access.md
-          - reference/node-gate.md
       - Health and recovery:
           - reference/health.md
           - reference/findings.md
@@ -163,6 +162,7 @@ nav:
           - internals/arm64.md
           - internals/object-cache.md
           - internals/api-server.md
+          - internals/node-gate.md
           - internals/controllers.md
           - internals/agent.md
           - internals/namespace-pause.md

@@ -8,7 +8,7 @@ public import Pipeline
 public import Store
 import Views
 
-/// The store as an agent or a network process may use it. See docs/reference/node-gate.md.
+/// The store as an agent or a network process may use it. See docs/internals/node-gate.md.
 ///
 /// Writes go through the write pipeline. What is not allowed gets etcd's `permission denied`.
 public final class GatedStore: Store {
