@@ -101,9 +101,7 @@ nav:
           - reference/access.md
       - Health and recovery:
           - reference/health.md
-          - reference/findings.md
           - reference/metrics.md
-          - reference/stalls.md
           - reference/history.md
           - reference/undo.md
           - reference/backups.md
@@ -165,6 +163,8 @@ nav:
           - internals/node-gate.md
           - internals/controllers.md
           - internals/agent.md
+          - internals/stalls.md
+          - internals/why.md
           - internals/namespace-pause.md
           - internals/streams.md
           - internals/network.md

@@ -4,7 +4,7 @@
 /// its job. An observer reads that counter at intervals. The part is stalled when it has had work
 /// for `stalledMilliseconds` of observed time, and the counter has not moved.
 ///
-/// The rule does no IO and reads no clock. See docs/reference/stalls.md.
+/// The rule does no IO and reads no clock. See docs/internals/stalls.md.
 public struct ProgressWatch: Sendable, Hashable {
     public enum Verdict: Sendable, Hashable {
         /// The part makes progress, or has nothing to do.

@@ -3,7 +3,7 @@ import Documents
 package import Objects
 
 /// Whether a write asks for something, or records what a running program has done. All cases but
-/// the first are state. See docs/reference/history.md.
+/// the first are state. See docs/reference/undo.md.
 package enum WriteNature: String, Sendable {
     case intent
     /// A program's own action, such as a renewed key or the sync of an in-cluster deployer.

@@ -1,4 +1,4 @@
-/// The reasons of the faults in the area `routes`. See docs/reference/findings.md.
+/// The reasons of the faults in the area `routes`. See docs/reference/health.md.
 public enum RouteFault: String, Sendable {
     /// The proxy refuses all requests, because it cannot apply a restriction.
     case closed = "RouteClosed"

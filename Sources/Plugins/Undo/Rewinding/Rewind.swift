@@ -4,7 +4,7 @@ package import Objects
 /// An undo of any form, as a pure function from states and a scope to writes and notes.
 ///
 /// It takes back what clients asked for. What controllers made of that, they redo by themselves,
-/// and what programs have recorded stays. See docs/reference/history.md.
+/// and what programs have recorded stays. See docs/reference/undo.md.
 package struct Rewind: Sendable {
     package enum Decision: Sendable {
         /// Add the answers to the surroundings, and ask again.

@@ -7,7 +7,7 @@ package struct Finding: Sendable, Hashable {
     /// Who has to put it right.
     package enum Fault: String, Sendable { case cluster, tenant }
 
-    /// The kind of mistake, such as `MissingConfigMap`. See docs/reference/findings.md.
+    /// The kind of mistake, such as `MissingConfigMap`. See docs/reference/health.md.
     package let reason: String
     /// What is broken. For a pod, that is its topmost built-in controller.
     package let object: ObjectID
