@@ -105,8 +105,6 @@ nav:
           - reference/history.md
           - reference/undo.md
           - reference/backups.md
-          - reference/restores.md
-          - reference/partial-restores.md
           - reference/cluster-restores.md
           - reference/automatic-changes.md
       - The store:

@@ -1,4 +1,4 @@
-"""Which backup a restore takes, and when its pods start: docs/reference/restores.md."""
+"""Which backup a restore takes, and when its pods start: docs/reference/backups.md."""
 
 import json
 import os

@@ -1,4 +1,4 @@
-"""A claim or a namespace comes back into a running cluster: docs/reference/partial-restores.md."""
+"""A claim or a namespace comes back into a running cluster: docs/reference/backups.md."""
 
 import contextlib
 import os
@@ -21,8 +21,7 @@ from test_store_pages import blocks
 EXTRA_SECONDS = 600
 # A command runs restic several times, and each run derives the key anew.
 PATIENCE = 300
-GUIDE = blocks("docs/reference/partial-restores.md")
-REPOSITORY_GUIDE = blocks("docs/reference/backups.md")
+GUIDE = blocks("docs/reference/backups.md")
 
 
 @unittest.skipUnless(POSTGRES and MOTO, "needs Debian's postgresql and an S3 server")
@@ -50,7 +49,7 @@ class DatabaseTests(unittest.TestCase):
             cls.answers(namespace, "select 1", "1")
             cls.sql(namespace, "create table orders as select generate_series(1, 1000) as id")
         cls.s1.kubectl("uncordon", "s1")
-        cls.paste("Repositories", REPOSITORY_GUIDE)
+        cls.paste("Repositories")
         back_up(cls.martlet, "unset backup-every")
 
     @classmethod
@@ -70,8 +69,8 @@ class DatabaseTests(unittest.TestCase):
         self.answers(namespace, "select count(*) from orders", str(count))
 
     @classmethod
-    def paste(cls, heading, guide=GUIDE):
-        [(_, lines)] = guide[heading]
+    def paste(cls, heading):
+        [(_, lines)] = GUIDE[heading]
         script = [re.sub(r"s3:\S+|(?<= )backups(?= )", S3, line) for line in lines]
         return "".join(cls.s1.run("bash", "-o", "pipefail", "-c", line, input="y\ny\n",
                                   timeout=PATIENCE).out for line in script)
@@ -102,7 +101,7 @@ class DatabaseTests(unittest.TestCase):
         self.s1.run("sh", "-c", "diff -r files pvc-*")
 
     def test_2_the_password_stays_on_the_server(self):
-        self.assertRegex(self.paste("Listing and verifying", REPOSITORY_GUIDE),
+        self.assertRegex(self.paste("Listing and verifying"),
                          r"(?s)s1 +repository .*#\w{8} +2 saved.*is intact.*as of one instant")
         places = [self.a1.data, self.s1.data / "replica-1", self.s1.home / "output"]
         found = run(["grep", "-rlF", "--devices=skip", "--exclude-dir=pods", "--exclude-dir=pg",
