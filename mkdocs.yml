@@ -122,7 +122,6 @@ nav:
       - Releases and results:
           - changelog.md
           - reference/platforms.md
-          - reference/packages.md
           - conformance.md
           - PERFORMANCE.md
           - performance/cluster.md
