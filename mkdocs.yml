@@ -121,6 +121,14 @@ nav:
           - tutorials/plugin.md
       - Releases and results:
           - changelog.md
+          - Earlier releases:
+              - releases/0.7.md
+              - releases/0.6.md
+              - releases/0.5.md
+              - releases/0.4.md
+              - releases/0.3.md
+              - releases/0.2.md
+              - releases/0.1.md
           - reference/platforms.md
           - conformance.md
           - PERFORMANCE.md

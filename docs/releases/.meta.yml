@@ -1,0 +1,3 @@
+# In search results, these rank below the guides.
+search:
+  boost: 0.2
