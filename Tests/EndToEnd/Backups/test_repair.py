@@ -1,6 +1,7 @@
 """A repair loses nothing, with either restic, in a folder or on S3.
 
-See docs/internals/decisions/0027-repair.md. MARTLET_TEST_SEED chooses other damage and interruptions.
+See docs/internals/decisions/0027-repair.md. MARTLET_TEST_SEED chooses other damage and
+interruptions.
 """
 
 import contextlib
