@@ -56,7 +56,7 @@ struct MessageTests {
         let refusal = Refusal.unrouted(
             try RequestHead(ByteBuffer(string: text), from: origin), from: origin)
         #expect(refusal.status == status)
-        #expect(refusal.message.contains("martlet kubeconfig --merge") == (status == 406))
+        #expect(refusal.message.contains("martlet kubeconfig NAME --merge") == (status == 406))
     }
 
     @Test func `Hop-by-hop and forged forwarding fields are replaced`() throws {
