@@ -1,7 +1,6 @@
 """The section `kubernetes` of tools/bench store: an API server's load, over mutual TLS."""
 
 import json
-import os
 import ssl
 import subprocess
 import sys
@@ -11,10 +10,9 @@ from contextlib import ExitStack, closing, contextmanager, suppress
 from http.client import HTTPException, HTTPSConnection
 from typing import Any
 
-import bench_floor
 from bench_load import load
 from bench_peer import Peer
-from bench_table import FLOOR, KINDS, Table
+from bench_table import KINDS, Table
 from cluster import free_ports, wait_for
 from real_objects import POD_STATUS, varied_pod
 from real_servers import peer as peer_program
@@ -40,16 +38,6 @@ def measure_loads(table: Table, peer: Peer, objects: int, milliseconds: int) -> 
                           value_bytes=size)
             table.add(peer.kind, row_name(size, in_flight), report["per_second"], "more", GOAL,
                       report)
-
-
-def measure_floors(table: Table, peer: Peer) -> None:
-    for size in SIZES:
-        for in_flight in IN_FLIGHT:
-            least = bench_floor.floor(bench_floor.measure(size * in_flight, peer.pki), in_flight,
-                                      peer.replicas, len(os.sched_getaffinity(0)))
-            table.add(FLOOR, row_name(size, in_flight), least.requests_per_second, "more", GOAL, {
-                "unit": "requests", "cpu": 1000 * least.server_cpu_per_request, "generator": None,
-                "per_second": least.requests_per_second})
 
 
 def row_name(size: int, in_flight: int) -> str:
@@ -146,7 +134,6 @@ def run(table: Table, members: int, rounds: int, milliseconds: int, scale: float
         for _ in range(rounds):
             for peer in peers:
                 measure_loads(table, peer, objects, milliseconds)
-            measure_floors(table, peers[0])
     # New stores keep the background work that those loads have left out of this row.
     with ExitStack() as stack:
         peers = [stack.enter_context(closing(Peer(kind, members, has_tls=True))) for kind in KINDS]

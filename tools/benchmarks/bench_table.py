@@ -11,8 +11,6 @@ import subprocess
 
 FOLDER = pathlib.Path(__file__).resolve().parents[2] / "docs" / "performance"
 KINDS = ("martlet", "etcd")
-# Some rows also have the least that any store needs; see bench_floor.py.
-FLOOR = "floor"
 # In the order of the record.
 SECTIONS = ("kubernetes", "throughput", "watch", "list", "heat", "leases", "gap", "memory", "start")
 COLUMNS = ["section", "figure", "better", "goal", "kind", "round", "value", "cpu_s_per_1000"]
@@ -37,7 +35,7 @@ class Row:
     def __init__(self, section, better, goal):
         self.section, self.better, self.goal = section, better, goal
         self.unit = "requests"
-        self.rounds = {kind: [] for kind in (*KINDS, FLOOR)}
+        self.rounds = {kind: [] for kind in KINDS}
 
     def median(self, kind, what="value"):
         """None if some round does not have it. The CPU of the Kubernetes load is pooled instead,
@@ -68,13 +66,6 @@ class Row:
             return ""
         return (f"; server CPU s per 1,000 {self.unit}: Martlet {ours:.3g}, etcd {theirs:.3g},"
                 f" {self.ratio('cpu'):.2f}x")
-
-    def floor(self) -> str:
-        """How many times the floor's time and CPU Martlet takes."""
-        if not self.rounds[FLOOR]:
-            return ""
-        return (f"{self.median(FLOOR) / self.median('martlet'):.2f}x the time,"
-                f" {self.median('martlet', 'cpu') / self.median(FLOOR, 'cpu'):.2f}x the CPU")
 
     def why(self):
         """What one of ours takes of the CPU beside what it might take at the goal, for a rate that
@@ -114,9 +105,8 @@ class Table:
     def line(self, name):
         row = self.rows[name]
         ours, theirs = (row.median(kind) for kind in KINDS)
-        floor = f"; floor {row.median(FLOOR):.4g}: {row.floor()}" if row.floor() else ""
         return (f"{name}: Martlet {ours:.4g}, etcd {theirs:.4g}, {row.ratio():.2f}x{row.verdict()}"
-                f"{row.cost()}{floor}{row.why()}")
+                f"{row.cost()}{row.why()}")
 
     def lines(self, section):
         lines = [self.line(name) for name in self.of(section)]
@@ -127,16 +117,12 @@ class Table:
     def markdown(self, section: str) -> str:
         if section == "heat":
             return self.mean_line(False) + "\n"
-        has_floor = any(row.floor() for row in self.of(section).values())
-        text = ("| figure | Martlet | etcd | ratio | server CPU ratio |"
-                + has_floor * " Martlet against the floor |" + "\n"
-                + (5 + has_floor) * "|---" + "|\n")
+        text = "| figure | Martlet | etcd | ratio | server CPU ratio |\n" + 5 * "|---" + "|\n"
         for name, row in self.of(section).items():
             values = " | ".join(f"{value:,.0f}" if value >= 1000 else f"{value:.3g}"
                                 for value in map(row.median, KINDS))
             cpu = f"{row.ratio('cpu'):.2f}x" if row.cost() else ""
-            text += f"| {name} | {values} | {row.ratio():.2f}x | {cpu} |"
-            text += has_floor * f" {row.floor()} |" + "\n"
+            text += f"| {name} | {values} | {row.ratio():.2f}x | {cpu} |\n"
         return text
 
     def mean_line(self, with_goal=True):

@@ -1,7 +1,6 @@
-"""tools/bench store --only kubernetes: its floor, its checks, and one short run."""
+"""tools/bench store --only kubernetes: its checks, and one short run."""
 
 import pathlib
-import random
 import subprocess
 import sys
 import tempfile
@@ -12,32 +11,10 @@ from contextlib import closing
 from cluster import BENCH_ENVIRONMENT, ROOT, wait_for
 
 sys.path.append(str(ROOT / "tools" / "benchmarks"))
-from bench_floor import Cost, Costs, floor
-from bench_kubernetes import API_SERVER_ROW
 from bench_load import load
 from bench_peer import Peer
-from bench_table import FLOOR, KINDS, Table
+from bench_table import KINDS, Table
 from real_servers import missing_peer
-
-
-class FloorTests(unittest.TestCase):
-    def test_a_slow_disk_or_the_cores_limit_the_rate(self):
-        def with_sync(seconds):
-            return floor(Costs(Cost(4, 3), Cost(2, 1), Cost(5, seconds), Cost(1, 1)), 8, 3, 2)
-
-        # The client's connection takes 16, half of them on the server, and the members take 30.
-        self.assertEqual(with_sync(5).server_cpu_per_request, 38 / 8)
-        self.assertEqual(with_sync(5).requests_per_second, 8 / 23)
-        self.assertEqual(with_sync(92).requests_per_second, 8 / 100)
-
-    def test_the_floor_never_needs_more_than_the_cores(self):
-        for seed in range(200):
-            draw = random.Random(seed)
-            costs = Costs(*(Cost(draw.uniform(1, 99), draw.uniform(1, 99)) for _ in range(4)))
-            in_flight, cores = draw.randint(1, 64), draw.randint(1, 8)
-            one, three = (floor(costs, in_flight, members, cores) for members in (1, 3))
-            self.assertLess(three.requests_per_second * three.server_cpu_per_request, cores)
-            self.assertLess(three.requests_per_second, one.requests_per_second)
 
 
 class LoadTests(unittest.TestCase):
@@ -84,6 +61,5 @@ class CommandTests(unittest.TestCase):
         table.read(path, without=[])
         self.assertEqual(len(table.rows), 10)
         for name, row in table.rows.items():
-            for kind in KINDS if name == API_SERVER_ROW else (*KINDS, FLOOR):
+            for kind in KINDS:
                 self.assertGreater(row.median(kind), 0, (name, kind))
-        self.assertEqual(table.markdown("kubernetes").count("x the time"), 9)
