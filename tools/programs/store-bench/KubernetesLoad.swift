@@ -6,7 +6,7 @@ import NIOCore
 import Store
 
 /// What an API server sends to its store: guarded updates, a watch with previous values for each
-/// resource, and paged lists. It lists the objects first, to learn their revisions.
+/// resource, paged lists and compactions. It lists the objects first, to learn their revisions.
 ///
 /// Lists follow the number of writes and not the time, so that every store does the same work for
 /// a write. The run is over when the last write's event has arrived.
@@ -19,51 +19,66 @@ final class KubernetesLoad: @unchecked Sendable {
     private let writers: Int
     private let milliseconds: UInt64
     private let writesMax: Int
-    private var objects: ObjectSet
+    private let compactionWrites: Int
+    private let objects: ObjectSet
+    private var compactions: CompactionSchedule?
+    private var random: SeededRandom
     /// By object: its last known state, or nil while it is being written.
     private var known: [ObjectSet.Stored?]
-    /// The objects in the order of their turns.
-    private let order: [Int]
+    /// The objects in the order of their turns, which is another one in each pass.
+    private var order: [Int]
     private var turn: Int = 0
     private var begun: Int = 0
     private var busyWriters: Int = 0
     private var events: Int = 0
     private var openWatches: Int = 0
     private var pages: Int = 0
-    private var isListing: Bool = false
+    /// Pages and compactions take turns, so that no page loses its revision on the way.
+    private var isListingOrCompacting: Bool = false
     /// The request for the next page of an unfinished list.
     private var nextPage: RangeRequest?
     private var lists: Int = 0
+    private var listedRevision: Int64 = 0
     private var start = MonotonicTime(nanoseconds: 0)
     private var report = Report(times: [], seconds: 0)
     private var done: ((Report) -> Void)?
 
     /// - Parameters:
-    ///   - writers: at most `keys`.
-    ///   - writesMax: 0 for no limit. The first `keys` writes reach each object once.
+    ///   - writers: at most as many as there are objects.
+    ///   - writesMax: 0 for no limit. The first writes reach each object once.
+    ///   - compactionWrites: the writes from one compaction to the next; 0 for no compactions.
     init(
-        _ connection: HTTPClientConnection, objects: ObjectSet, keys: Int, writers: Int,
-        milliseconds: UInt64, writesMax: Int, seed: UInt64
+        _ connection: HTTPClientConnection, objects: ObjectSet, writers: Int, milliseconds: UInt64,
+        writesMax: Int, compactionWrites: Int, seed: UInt64
     ) {
         (self.connection, self.objects) = (connection, objects)
         (self.writers, self.milliseconds, self.writesMax) = (writers, milliseconds, writesMax)
-        var random = SeededRandom(seed: seed)
-        order = (0..<keys).shuffled(using: &random)
-        known = (0..<keys).map { ObjectSet.Stored(number: $0) }
+        self.compactionWrites = compactionWrites
+        random = SeededRandom(seed: seed)
+        order = (0..<objects.count).shuffled(using: &random)
+        known = (0..<objects.count).map { ObjectSet.Stored(number: $0) }
     }
 
-    func run() async -> String {
-        let result: Report = await withCheckedContinuation { continuation in
+    /// - Parameter beforeWriting: is called once the objects are listed and the watches are open.
+    func run(beforeWriting: () -> Void) async -> String {
+        let prepared: Report = await perform { $0.learnObjects() }
+        guard prepared.failed == 0 else { return prepared.json }
+        beforeWriting()
+        return await perform { $0.beginWriting() }.json
+    }
+
+    /// Starts a stage on the event loop, and waits until it calls `finish`.
+    private func perform(_ stage: @escaping @Sendable (KubernetesLoad) -> Void) async -> Report {
+        await withCheckedContinuation { continuation in
             connection.eventLoop.execute {
                 self.done = { continuation.resume(returning: $0) }
-                self.learnObjects()
+                if self.report.failed == 0 { stage(self) } else { self.finish(nil) }
             }
         }
-        return result.json
     }
 
     private func learnObjects() {
-        guard lists < ObjectSet.resources else {
+        guard lists < objects.lists else {
             for resource in 0..<ObjectSet.resources { watch(resource) }
             return
         }
@@ -73,6 +88,10 @@ final class KubernetesLoad: @unchecked Sendable {
     }
 
     private func beginWriting() {
+        if compactionWrites > 0 {
+            compactions = CompactionSchedule(
+                intervalWrites: compactionWrites, startRevision: listedRevision)
+        }
         (start, pages, report.bytes, busyWriters) = (.now(), 0, 0, writers)
         for _ in 0..<writers { write() }
     }
@@ -88,7 +107,7 @@ final class KubernetesLoad: @unchecked Sendable {
         begun += 1
         let old: ObjectSet.Stored = takeObject()
         let key: Bytes = objects.key(old.number)
-        let value: Bytes = objects.value(old.number, version: old.version + 1)
+        let value: Bytes = objects.values.value(old.number, version: old.version + 1)
         let request = TransactionRequest(
             compares: [Compare(.key(key), .equal, .modRevision(old.revision))],
             success: [.put(PutRequest(key: key, value: value))],
@@ -112,8 +131,12 @@ final class KubernetesLoad: @unchecked Sendable {
     /// The next object that no writer holds.
     private func takeObject() -> ObjectSet.Stored {
         while true {
+            if turn == order.count {
+                order.shuffle(using: &random)
+                turn = 0
+            }
             turn += 1
-            if let free: ObjectSet.Stored = known[order[turn % order.count]].take() { return free }
+            if let free: ObjectSet.Stored = known[order[turn - 1]].take() { return free }
         }
     }
 
@@ -148,12 +171,13 @@ final class KubernetesLoad: @unchecked Sendable {
                 switch field.number {
                 case 3:
                     openWatches += 1
-                    if openWatches == ObjectSet.resources { beginWriting() }
+                    if openWatches == ObjectSet.resources { finish(nil) }
                 case 4: throw WatchFault(text: "a watch was cancelled")
                 case 11:
                     last = try revision(ofEvent: fields.within(field), after: last)
                     report.bytes += field.range.count
                     events += 1
+                    compactions?.sawEvent(of: last)
                     advance()
                 default: break
                 }
@@ -186,15 +210,15 @@ final class KubernetesLoad: @unchecked Sendable {
 
     // MARK: Lists
 
-    /// Reads the next page of the resource that is being listed, at its first page's revision.
+    /// Reads the next page of the current list, at its first page's revision.
     private func readPage(
         each: @escaping (ObjectSet.Stored) -> Void, then next: @escaping () -> Void
     ) {
-        let prefix: Bytes = objects.prefix(of: lists % ObjectSet.resources)
+        let prefix: Bytes = objects.prefix(ofList: lists)
         var request: RangeRequest =
             nextPage.take() ?? RangeRequest(.prefix(prefix), limit: Self.pageObjects)
         let message: Bytes = request.protobufBytes
-        isListing = true
+        isListingOrCompacting = true
         ResponseReader { [self] response throws(WatchFault) in
             var fields: WireFields = response
             var (found, left, last, hasMore): (Int, UInt64, Int, Bool) = (0, 0, 0, false)
@@ -215,20 +239,43 @@ final class KubernetesLoad: @unchecked Sendable {
             guard found == min(left, UInt64(Self.pageObjects)), hasMore == (left > found) else {
                 throw WatchFault(text: "a page has \(found) of \(left) objects")
             }
+            listedRevision = request.revision
             request.range.start = objects.key(last) + [0]
             if hasMore { nextPage = request } else { lists += 1 }
         } end: { [self] failure in
             if let failure { return finish(failure) }
             pages += 1
-            isListing = false
+            isListingOrCompacting = false
             next()
         }.call("/etcdserverpb.KV/Range", message, on: connection)
     }
 
-    /// Reads a page if one is due, and ends the run once nothing is left to wait for.
+    // MARK: Compactions
+
+    private func compact(to revision: Int64) {
+        // A client starts its list again when the revision of its first page has been compacted.
+        if let page: RangeRequest = nextPage, page.revision < revision { nextPage = nil }
+        isListingOrCompacting = true
+        ResponseReader { _ in
+        } end: { [self] failure in
+            if let failure { return finish(failure) }
+            report.compactions += 1
+            report.compactRevision = revision
+            isListingOrCompacting = false
+            advance()
+        }.call(
+            "/etcdserverpb.KV/Compact", CompactionRequest(revision: revision).protobufBytes,
+            on: connection)
+    }
+
+    // MARK: Progress
+
+    /// Compacts or reads a page if that is due, and ends the run once nothing is left to wait for.
     private func advance() {
-        guard done != nil, !isListing else { return }
-        if pages < report.writes / Self.writesPerPage {
+        guard done != nil, !isListingOrCompacting else { return }
+        if let revision: Int64 = compactions?.takeDue(afterWrites: report.writes) {
+            compact(to: revision)
+        } else if pages < report.writes / Self.writesPerPage {
             readPage(each: { _ in }, then: advance)
         } else if busyWriters == 0, events >= report.writes {
             finish(events == report.writes ? nil : "\(events) events for \(report.writes) writes")

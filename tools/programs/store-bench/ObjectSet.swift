@@ -2,9 +2,6 @@ import Basics
 import Store
 
 /// The keys and values of the Kubernetes load, and what the answers about them must say.
-///
-/// A value is text that compresses as objects do. It begins with its key's version, and an update
-/// also changes its last bytes, as a new status would.
 struct ObjectSet {
     /// What is read of one of etcd's `KeyValue` messages.
     struct Stored {
@@ -15,61 +12,51 @@ struct ObjectSet {
 
     static let resources: Int = 4
     static let valueBytesMin: Int = 128
+    /// A list covers one resource in one namespace, so its cost does not grow with the store.
+    private static let objectsPerNamespace: Int = 2000
     private static let digits: Int = 9
-    private static let statusBytes: Int = 64
-    private static let offsets: Int = 1 << 20
 
+    let count: Int
     let valueBytes: Int
-    private var text: Bytes = []
-    private var random: SeededRandom
+    let values: any ObjectValues
 
-    init(valueBytes: Int, seed: UInt64) {
-        self.valueBytes = valueBytes
-        random = SeededRandom(seed: seed)
-        var fixed = SeededRandom(seed: 7)
-        let words: [Bytes] = (0..<1000).map { _ in
-            (0..<4 + fixed.below(12)).map { _ in UInt8(0x61 + fixed.below(26)) } + [0x20]
-        }
-        while text.count < Self.offsets + valueBytes { text += words[fixed.below(words.count)] }
-    }
+    /// How many lists it takes to read every object.
+    var lists: Int { Self.resources * ((count - 1) / Self.objectsPerNamespace + 1) }
 
     /// Each size has its own keys, so that loads of several sizes can share a store.
     func prefix(of resource: Int) -> Bytes {
-        Bytes("/registry/size-\(valueBytes)-resource-\(resource)/default/".utf8)
+        Bytes("/registry/size-\(valueBytes)-resource-\(resource)/".utf8)
+    }
+
+    func prefix(ofList list: Int) -> Bytes {
+        prefix(of: list % Self.resources, namespace: list % lists / Self.resources)
     }
 
     func key(_ number: Int) -> Bytes {
-        prefix(of: number % Self.resources) + Workload.key(number).suffix(Self.digits)
+        prefix(of: number % Self.resources, namespace: number / Self.objectsPerNamespace)
+            + Workload.key(number).suffix(Self.digits)
     }
 
-    mutating func value(_ number: Int, version: UInt64) -> Bytes {
-        let start: Int = number * 4099 % Self.offsets
-        var value = Bytes(text[start..<start + valueBytes])
-        for place in 0..<8 { value[place] = UInt8(truncatingIfNeeded: version >> (8 * place)) }
-        for place in valueBytes - Self.statusBytes..<valueBytes {
-            value[place] = UInt8(0x61 + random.below(16))
-        }
-        return value
-    }
-
-    /// Throws unless the value has the right size, and belongs to the message's version.
+    /// Throws unless the value belongs to the message's key and version.
     func read(_ keyValue: WireFields) throws(WatchFault) -> Stored {
         var fields: WireFields = keyValue
         var stored = Stored()
-        var written: UInt64?
+        var value = WireFields.Field(number: 5)
         while let field = try fields.next() {
             switch field.number {
             case 1: stored.number = try fields.number(ending: field, digits: Self.digits)
             case 3: stored.revision = Int64(clamping: field.value)
             case 4: stored.version = field.value
-            case 5 where field.range.count == valueBytes:
-                written = fields.firstEightBytes(of: field)
+            case 5: value = field
             default: break
             }
         }
-        guard written == stored.version else {
-            throw WatchFault(text: "object \(stored.number) has the wrong value")
-        }
+        guard values.isValue(value, of: fields, number: stored.number, version: stored.version)
+        else { throw WatchFault(text: "object \(stored.number) has the wrong value") }
         return stored
+    }
+
+    private func prefix(of resource: Int, namespace: Int) -> Bytes {
+        prefix(of: resource) + (namespace == 0 ? "default/" : "team-\(namespace)/").utf8
     }
 }

@@ -9,6 +9,8 @@ struct Report {
     var bytes = 0
     var writes = 0
     var revision: Int64 = 0
+    var compactions: Int = 0
+    var compactRevision: Int64 = 0
 
     var json: String {
         let sorted = times.sorted()
@@ -17,6 +19,7 @@ struct Report {
             "\"failure\": \"\(escaped(firstFailure))\"", "\"seconds\": \(seconds)",
             "\"per_second\": \(Double(times.count) / seconds)", "\"bytes\": \(bytes)",
             "\"writes\": \(writes)", "\"revision\": \(revision)",
+            "\"compactions\": \(compactions)", "\"compact_revision\": \(compactRevision)",
             "\"p50_ms\": \(percentile(sorted, 50))", "\"p99_ms\": \(percentile(sorted, 99))",
         ]
         return "{" + parts.joined(separator: ", ") + "}"

@@ -1,5 +1,6 @@
 import ArgumentParser
 import Basics
+import Glibc
 import HTTP
 import Host
 import NIOCore
@@ -30,6 +31,13 @@ struct StoreBench: AsyncParsableCommand {
     @Option(help: "Token from Authenticate.") var token = ""
     @Option(help: "Folder with ca.crt, client.crt and client.key, for mutual TLS.")
     var certificates: String?
+    @Option(help: "File of recorded objects to use as values (kubernetes).") var objects: String?
+    @Flag(help: "Use incompressible values that change throughout (kubernetes).")
+    var encrypted: Bool = false
+    @Option(help: "Writes from one compaction to the next; 0 for none (kubernetes).")
+    var compactionWrites: Int = 0
+    @Flag(help: "Print \"ready\" and wait for a line of input before the first write (kubernetes).")
+    var pause: Bool = false
 
     func validate() throws {
         guard workload == .kubernetes else { return }
@@ -39,6 +47,12 @@ struct StoreBench: AsyncParsableCommand {
             throw ValidationError(
                 "the kubernetes workload needs --connections 1, from 1 to --keys streams, and"
                     + " values from \(ObjectSet.valueBytesMin) bytes to 1 MiB")
+        }
+        guard objects == nil || !encrypted else {
+            throw ValidationError("--objects and --encrypted exclude each other")
+        }
+        guard compactionWrites >= 0 else {
+            throw ValidationError("--compaction-writes must not be negative")
         }
     }
 
@@ -52,10 +66,11 @@ struct StoreBench: AsyncParsableCommand {
             report = try await WatchLoad(connections, watchersEach: streams).run(
                 events: max(1, requests), writers: max(1, writers), valueBytes: valueBytes)
         } else if workload == .kubernetes {
+            let objects = ObjectSet(count: keys, valueBytes: valueBytes, values: try values())
             report = await KubernetesLoad(
-                connections[0], objects: ObjectSet(valueBytes: valueBytes, seed: seed), keys: keys,
-                writers: streams, milliseconds: milliseconds, writesMax: requests, seed: seed
-            ).run()
+                connections[0], objects: objects, writers: streams, milliseconds: milliseconds,
+                writesMax: requests, compactionWrites: compactionWrites, seed: seed
+            ).run(beforeWriting: waitIfAsked)
         } else {
             let workload = Workload(
                 workload, valueBytes: valueBytes, keys: keys, readEighths: reads, page: page)
@@ -67,6 +82,20 @@ struct StoreBench: AsyncParsableCommand {
         print(report)
         for connection in connections { connection.close() }
         try await group.shutdownGracefully()
+    }
+
+    private func values() throws -> any ObjectValues {
+        if let objects { return try RecordedValues(file: Files.read(objects)) }
+        if encrypted { return EncryptedValues(valueBytes: valueBytes) }
+        return TextValues(valueBytes: valueBytes)
+    }
+
+    /// Lets the caller read the servers' counters between the preparation and the load.
+    private func waitIfAsked() {
+        guard pause else { return }
+        print("ready")
+        fflush(nil)
+        _ = readLine()
     }
 
     private func connect(_ group: MultiThreadedEventLoopGroup) async throws

@@ -1,3 +1,6 @@
+import Basics
+import Glibc
+
 /// Why a watch response is not what it has to be.
 struct WatchFault: Error {
     var text: String
@@ -44,6 +47,12 @@ struct WatchFault: Error {
         let start = field.range.lowerBound
         return UInt64(
             littleEndian: unsafe bytes.loadUnaligned(fromByteOffset: start, as: UInt64.self))
+    }
+
+    func holds(_ content: Bytes, in field: Field) -> Bool {
+        guard field.range.count == content.count else { return false }
+        guard let base: UnsafeRawPointer = unsafe bytes.baseAddress else { return content.isEmpty }
+        return unsafe memcmp(base + field.range.lowerBound, content, content.count) == 0
     }
 
     /// The decimal number in the last bytes of a field.
