@@ -1,5 +1,6 @@
 """Martlet and a real etcd under the same load, in turns: see tools/bench store."""
 
+import argparse
 import contextlib
 import dataclasses
 import shutil
@@ -7,10 +8,12 @@ import sys
 import time
 
 import bench_kubernetes
+import bench_sustained
+import sustained_report
 from bench_load import VALUE_BYTES, filled, h2load, load
-from bench_peer import BINARIES, PeakMemory, Peer, etcd_version
+from bench_peer import BINARIES, Peer, etcd_version, sampling
 from bench_store import end_leases
-from bench_table import KINDS, SECTIONS, Table, record
+from bench_table import KINDS, SECTIONS, SUSTAINED, Table, record
 from wire import Broken, Connection, field, put
 
 
@@ -22,6 +25,8 @@ class Plan:
     rounds: int
     milliseconds: int
     scale: float
+    # The beginnings of the names of the sustained rows to run; none stands for all.
+    rows: list[str] = dataclasses.field(default_factory=list)
 
     def count(self, whole):
         """Of keys or leases; a small share of them tries the script out."""
@@ -100,20 +105,21 @@ def watches(table, peer, _):
 
 def lists(table, peer, plan):
     """All keys of 100,000: whole, in pages, and as a stream, which etcd 3.5 does not have."""
-    memory = PeakMemory(peer)
     streaming = "list-stream" if peer.kind == "martlet" else "list"
     keys = plan.count(100_000)
-    for name, workload, page in (("whole", "list", 0), ("in pages of 1,000", "list", 1000),
-                                 ("streamed (etcd: whole)", streaming, 0)):
-        report = load(peer, workload, 1, 1, milliseconds=3 * plan.milliseconds, keys=keys,
-                      page=page)
-        if page:
-            count_whole(report, -(-keys // page))
-        table.add(peer.kind, f"list of 100,000 keys {name}, MB/s",
-                  report["bytes"] / 1e6 / report["seconds"], "more", 3, report)
-    table.add(peer.kind, "private memory that lists add at most, MB", memory.added(), "less", 0.2)
+    with sampling(peer.private_mb, 0.05) as memory:
+        for name, workload, page in (("whole", "list", 0), ("in pages of 1,000", "list", 1000),
+                                     ("streamed (etcd: whole)", streaming, 0)):
+            report = load(peer, workload, 1, 1, milliseconds=3 * plan.milliseconds, keys=keys,
+                          page=page)
+            if page:
+                count_whole(report, -(-keys // page))
+            table.add(peer.kind, f"list of 100,000 keys {name}, MB/s",
+                      report["bytes"] / 1e6 / report["seconds"], "more", 3, report)
+    table.add(peer.kind, "private memory that lists add at most, MB", max(memory) - memory[0],
+              "less", 0.2)
     # etcd's heap has mostly grown to what lists need while the keys were written.
-    table.add(peer.kind, "private memory at most, lists among it, MB", memory.most, "less", 0.2)
+    table.add(peer.kind, "private memory at most, lists among it, MB", max(memory), "less", 0.2)
 
 
 def count_whole(report, pages):
@@ -237,6 +243,8 @@ RUNS = {
     "gap": lambda table, plan: compare(table, plan, gaps),
     "memory": memory,
     "start": start,
+    **dict.fromkeys(SUSTAINED, lambda table, plan: bench_sustained.run(
+        table, plan.members, plan.scale, plan.rows)),
 }
 # Sections that write millions of keys have rounds of their own.
 LONG = ("memory", "start")
@@ -247,29 +255,55 @@ def plan_of(section, arguments):
     if section == "gap":
         # Two of them have to go on.
         members = max(3, members)
+    if section in SUSTAINED:
+        return Plan(members, 1, arguments.milliseconds, arguments.scale, arguments.row)
     rounds = arguments.long_rounds if section in LONG else arguments.rounds
     return Plan(members, rounds, arguments.milliseconds, arguments.scale)
 
 
+def chosen_sections(arguments: argparse.Namespace) -> list[str]:
+    if arguments.only:
+        return [section for section in SECTIONS if section in arguments.only]
+    return [section for section in SECTIONS if section not in SUSTAINED]
+
+
+def is_sustained(arguments: argparse.Namespace) -> bool:
+    return any(section in SUSTAINED for section in chosen_sections(arguments))
+
+
+def check_arguments(arguments: argparse.Namespace) -> None:
+    if not arguments.scale > 0:
+        sys.exit("--scale must be above 0")
+    if arguments.row and not is_sustained(arguments):
+        sys.exit("--row needs --only sustained")
+    if arguments.record and (arguments.scale != 1 or arguments.row):
+        sys.exit("--scale and --row are for trying out: their figures are not recorded")
+    if arguments.record and is_sustained(arguments) and not etcd_version().startswith("3.6."):
+        sys.exit("the sustained rows are recorded beside etcd 3.6; set MARTLET_TEST_ETCD_FOLDER")
+
+
 def run(arguments):
+    check_arguments(arguments)
+    sections = chosen_sections(arguments)
     for product in ("martlet", "store-bench"):
         if not (BINARIES / product).exists():
             sys.exit(f"first: tools/build --optimized --product {product}")
-    if "throughput" in (arguments.only or SECTIONS) and not shutil.which("h2load"):
+    if "throughput" in sections and not shutil.which("h2load"):
         sys.exit("h2load is missing: apt-get install nghttp2-client")
-    if arguments.record and arguments.scale != 1:
-        sys.exit("--scale is for trying out: its figures are not recorded")
-    table, lines = Table(), {}
-    for section in SECTIONS:
-        if arguments.only and section not in arguments.only:
-            continue
+    for section in set(sections) & set(SUSTAINED):
+        bench_sustained.require_tools(section)
+    table = Table()
+    for section in sections:
         table.section, plan = section, plan_of(section, arguments)
+        conditions, view = f"etcd {etcd_version()}, {plan.text()}", Table
+        if section in SUSTAINED:
+            conditions, view = f"{bench_sustained.version(section)}, {conditions}", sustained_report
         RUNS[section](table, plan)
-        lines[section] = [f"etcd {etcd_version()}, {plan.text()}", *table.lines(section)]
-        print(*lines[section], sep="\n", flush=True)
+        lines = [conditions, *view.lines(table, section)]
+        print(*lines, sep="\n", flush=True)
         # At once: what a later section breaks off with does not take this one along.
         if arguments.record:
-            record(table, lines, sys.argv[2:])
+            record(table, {section: lines}, sys.argv[2:], markdown=view.markdown)
     if arguments.csv:
         table.write(arguments.csv)
 
@@ -286,4 +320,6 @@ def add_command(commands):
     command.add_argument("--csv", metavar="FILE", help="also write every round there")
     command.add_argument("--scale", type=float, default=1,
                          help="fraction of the keys and leases, for a quick trial")
+    command.add_argument("--row", action="append", default=[], metavar="START",
+                         help="run only the sustained rows whose names start so, such as '8 KiB'")
     command.set_defaults(run=run)

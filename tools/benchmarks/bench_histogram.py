@@ -7,13 +7,15 @@ import urllib.request
 from prometheus import Metrics
 
 
-def scrape(cluster, number):
-    pki = cluster.directory + "/pki"
+def metrics_text(pki: str, endpoint: str) -> str:
     tls = ssl.create_default_context(cafile=pki + "/ca.crt")
     tls.load_cert_chain(pki + "/client.crt", pki + "/client.key")
-    url = cluster.endpoint(number) + "/metrics"
-    with urllib.request.urlopen(url, context=tls, timeout=20) as answer:
-        return Metrics(answer.read().decode())
+    with urllib.request.urlopen(endpoint + "/metrics", context=tls, timeout=20) as answer:
+        return answer.read().decode()
+
+
+def scrape(cluster, number):
+    return Metrics(metrics_text(cluster.directory + "/pki", cluster.endpoint(number)))
 
 
 def buckets(metrics, name):

@@ -4,6 +4,7 @@ import json
 import ssl
 import subprocess
 import sys
+import time
 from collections.abc import Iterator
 from concurrent.futures import ThreadPoolExecutor
 from contextlib import ExitStack, closing, contextmanager, suppress
@@ -23,6 +24,7 @@ GOAL = 2.5
 OBJECTS = 2000
 PODS = 400
 API_CLIENTS = 8
+WRITES_PER_POD = 4
 API_SERVER_ROW = "kube-apiserver, the store's CPU ms per write"
 
 
@@ -62,18 +64,32 @@ class APIServer:
             return True
         return False
 
-    def live_pods(self, numbers: range) -> None:
-        """Creates each pod, reports its status twice, and deletes it."""
+    def live_pods(self, numbers: range) -> list[float]:
+        """Creates each pod, reports its status twice, and deletes it. Returns the seconds that
+        each request took."""
         pods = "/api/v1/namespaces/default/pods"
+        durations: list[float] = []
         with closing(self.connect()) as connection:
+            connection.connect()
             for number in numbers:
-                send(connection, "POST", pods, varied_pod(number))
-                for status in POD_STATUS, {"status": {"phase": "Succeeded"}}:
-                    send(connection, "PATCH", f"{pods}/p{number}/status", status)
-                send(connection, "DELETE", f"{pods}/p{number}")
+                path = f"{pods}/p{number}"
+                for request in (("POST", pods, varied_pod(number)),
+                                ("PATCH", f"{path}/status", POD_STATUS),
+                                ("PATCH", f"{path}/status", {"status": {"phase": "Succeeded"}}),
+                                ("DELETE", path, None)):
+                    start = time.monotonic()
+                    send(connection, *request)
+                    durations.append(time.monotonic() - start)
+        return durations
+
+    def run_clients(self, numbers: range) -> list[float]:
+        """Shares the pods out among the clients."""
+        with ThreadPoolExecutor(API_CLIENTS) as pool:
+            parts = (numbers[first::API_CLIENTS] for first in range(API_CLIENTS))
+            return [seconds for part in pool.map(self.live_pods, parts) for seconds in part]
 
 
-def send(connection: HTTPSConnection, method: str, path: str, body: Any = None) -> None:
+def send(connection: HTTPSConnection, method: str, path: str, body: Any = None) -> bytes:
     form = "merge-patch+json" if method == "PATCH" else "json"
     connection.request(method, path, None if body is None else json.dumps(body),
                        {"Content-Type": f"application/{form}"})
@@ -81,10 +97,11 @@ def send(connection: HTTPSConnection, method: str, path: str, body: Any = None) 
     text = response.read()
     if response.status >= 300:
         raise RuntimeError(f"{method} {path}: {response.status} {text[:300]!r}")
+    return text
 
 
 @contextmanager
-def api_server(peer: Peer) -> Iterator[APIServer]:
+def api_server(peer: Peer, *flags: str) -> Iterator[APIServer]:
     server, pki = APIServer(peer), peer.pki
     log = pki.parent / "kube-apiserver.log"
     with log.open("w") as file, subprocess.Popen([
@@ -98,7 +115,8 @@ def api_server(peer: Peer) -> Iterator[APIServer]:
             f"--service-account-key-file={pki}/server.crt",
             f"--service-account-signing-key-file={pki}/server.key",
             # No controller makes the default ServiceAccount.
-            "--disable-admission-plugins=ServiceAccount"], stdout=file, stderr=file) as process:
+            "--disable-admission-plugins=ServiceAccount", *flags],
+            stdout=file, stderr=file) as process:
         try:
             wait_for("kube-apiserver", lambda: process.poll() is not None or server.is_ready(),
                      seconds=300, every=0.2)
@@ -109,23 +127,31 @@ def api_server(peer: Peer) -> Iterator[APIServer]:
             process.kill()
 
 
+def checked_writes(peer: Peer, revision: int, pods: int) -> int:
+    """How often the API server has written since that revision, for so many pods."""
+    writes: int = peer.revision() - revision
+    if writes < WRITES_PER_POD * pods:
+        raise RuntimeError(f"{pods} pods moved the revision of {peer.kind} by only {writes}")
+    return writes
+
+
 def measure_api_server(table: Table, peer: Peer, server: APIServer, pods: int) -> None:
     revision = peer.revision()
     before = peer.settled_cpu_seconds()
-    with ThreadPoolExecutor(API_CLIENTS) as pool:
-        list(pool.map(server.live_pods,
-                      (range(first, pods, API_CLIENTS) for first in range(API_CLIENTS))))
+    server.run_clients(range(pods))
     seconds = peer.settled_cpu_seconds() - before
-    writes = peer.revision() - revision
-    if writes < 4 * pods:
-        raise RuntimeError(f"{pods} pods moved the revision of {peer.kind} by only {writes}")
+    writes = checked_writes(peer, revision, pods)
     table.add(peer.kind, API_SERVER_ROW, 1000 * seconds / writes, "less", 1 / GOAL)
+
+
+def require_api_server() -> None:
+    if not peer_program("kube-apiserver").exists():
+        sys.exit("kube-apiserver is not in $MARTLET_TEST_KUBE_FOLDER; run `source tools/clients`")
 
 
 def run(table: Table, members: int, rounds: int, milliseconds: int, scale: float) -> None:
     """`scale` is the share of the objects and pods, for a quick trial."""
-    if not peer_program("kube-apiserver").exists():
-        sys.exit("kube-apiserver is not in $MARTLET_TEST_KUBE_FOLDER; run `source tools/clients`")
+    require_api_server()
     objects, pods = max(100, round(OBJECTS * scale)), max(API_CLIENTS, round(PODS * scale))
     with ExitStack() as stack:
         peers = [stack.enter_context(closing(Peer(kind, members, has_tls=True))) for kind in KINDS]

@@ -5,6 +5,7 @@ import re
 import struct
 import subprocess
 import tempfile
+from contextlib import AbstractContextManager, nullcontext
 
 from bench_peer import BINARIES, cpu_of_children
 
@@ -14,21 +15,38 @@ VALUE_BYTES = 256
 UNITS = {"watch": "events", "list": "lists", "list-stream": "lists"}
 
 
-def load(peer, workload, connections=50, streams=20, milliseconds=3000, **flags):
+def generate(command: list, seconds: float,
+             around: AbstractContextManager[None] | None) -> subprocess.CompletedProcess[str]:
+    """Runs store-bench. It enters `around` only when the load has been prepared."""
+    if around is None:
+        return subprocess.run(command, capture_output=True, text=True, timeout=seconds)
+    with subprocess.Popen([*command, "--pause"], text=True, stdin=subprocess.PIPE,
+                          stdout=subprocess.PIPE, stderr=subprocess.PIPE) as process:
+        try:
+            first = process.stdout.readline()
+            with around if first == "ready\n" else nullcontext():
+                out, errors = process.communicate("\n", timeout=seconds)
+        finally:
+            process.kill()
+    return subprocess.CompletedProcess(
+        command, process.returncode, first.removeprefix("ready\n") + out, errors)
+
+
+def load(peer, workload, connections=50, streams=20, milliseconds=3000,
+         around: AbstractContextManager[None] | None = None, **flags):
     """One run of our own client: its report, with the servers' CPU seconds for 1,000 requests, and
-    its own."""
+    its own. The Kubernetes load can run its writes inside the context `around`."""
     command = [BINARIES / "store-bench", "--endpoint", peer.endpoint(), "--workload", workload,
                "--connections", str(connections), "--streams", str(streams),
                "--milliseconds", str(milliseconds)]
     for name, value in flags.items():
-        command += ["--" + name.replace("_", "-"), str(value)]
+        command += ["--" + name.replace("_", "-"), *([] if value is True else [str(value)])]
     if peer.has_tls:
         command += ["--certificates", peer.pki]
     revision = peer.revision()
     cpu_seconds = peer.settled_cpu_seconds if workload == "kubernetes" else peer.cpu_seconds
     servers, own = cpu_seconds(), cpu_of_children()
-    done = subprocess.run(
-        command, capture_output=True, text=True, timeout=600 + milliseconds / 1000)
+    done = generate(command, 600 + milliseconds / 1000, around)
     own, servers = cpu_of_children() - own, cpu_seconds() - servers
     if done.returncode != 0:
         raise RuntimeError(f"{workload} on {peer.kind}: {done.stderr[:500]}")

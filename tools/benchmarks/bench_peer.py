@@ -4,6 +4,7 @@ import glob
 import json
 import os
 import pathlib
+import re
 import resource
 import shutil
 import signal
@@ -13,9 +14,13 @@ import sys
 import tempfile
 import threading
 import time
+from collections.abc import Callable, Iterator, Mapping
+from concurrent.futures import ThreadPoolExecutor
+from contextlib import contextmanager
 
 ROOT = pathlib.Path(__file__).resolve().parents[2]
 sys.path.insert(0, str(ROOT / "Tests" / "Harness"))
+from bench_histogram import metrics_text  # noqa: E402
 from bench_store import cpu_seconds  # noqa: E402
 from certificates import Maker  # noqa: E402
 from cluster import BINARIES, free_ports  # noqa: E402
@@ -46,7 +51,10 @@ class Peer:
     """A cluster of one kind, on loopback, in a directory of its own. With TLS, which is mutual on
     all ports, both kinds start with the same flags and the same type of certificates."""
 
-    def __init__(self, kind, replicas, binary=BINARIES / "martlet", has_tls: bool = False):
+    def __init__(self, kind, replicas, binary=BINARIES / "martlet", has_tls: bool = False,
+                 environment: Mapping[str, str] | None = None):
+        """`environment` has further variables for members that are started here."""
+        self.environment: dict[str, str] = {**os.environ, **(environment or {})}
         self.kind, self.replicas, self.binary = kind, replicas, binary
         self.directory = tempfile.mkdtemp(prefix=f"martlet-bench-{kind}-")
         self.has_tls: bool = has_tls
@@ -68,7 +76,8 @@ class Peer:
 
     def member(self, number):
         return subprocess.Popen(
-            self.members[number], stdout=subprocess.DEVNULL, stderr=subprocess.DEVNULL)
+            self.members[number], stdout=subprocess.DEVNULL, stderr=subprocess.DEVNULL,
+            env=self.environment)
 
     def lose(self, number):
         """kill -9 of one server."""
@@ -96,7 +105,7 @@ class Peer:
                 client = f"{base}:{self.port + 10 * i}"
                 self.members.append(
                     [*program, *self.tls_flags(), "--name", f"m{i + 1}", "--data-dir",
-                     f"{self.directory}/{i}", "--listen-client-urls", client,
+                     str(self.member_directories()[i]), "--listen-client-urls", client,
                      "--advertise-client-urls", client, "--listen-peer-urls", url,
                      "--initial-advertise-peer-urls", url, "--initial-cluster", members,
                      "--quota-backend-bytes", str(20 << 30), "--log-level", "error"])
@@ -112,6 +121,20 @@ class Peer:
                 self.close()
                 raise RuntimeError(f"{self.kind} does not start")
             time.sleep(0.02)
+
+    def member_directories(self) -> list[pathlib.Path]:
+        """Of members that are started here."""
+        return [pathlib.Path(self.directory, str(i)) for i in range(self.replicas)]
+
+    def metric(self, name: str) -> list[float]:
+        """Each member's value of a metric without labels. The members must use TLS."""
+        values = []
+        for i in range(self.replicas):
+            text = metrics_text(str(self.pki), f"https://127.0.0.1:{self.port + 10 * i}")
+            if not (found := re.search(rf"^{name} (\S+)$", text, re.MULTILINE)):
+                raise RuntimeError(f"{self.kind} has no metric {name}")
+            values.append(float(found[1]))
+        return values
 
     def tls_flags(self) -> list[str]:
         flags = [f"cert-file={self.pki}/server.crt", f"key-file={self.pki}/server.key",
@@ -171,15 +194,16 @@ class Peer:
     def cpu_seconds(self):
         return sum(map(cpu_seconds, self.pids()))
 
-    def settled_cpu_seconds(self) -> float:
-        """The members' CPU time, once they have done the work that requests left behind."""
+    def settled_cpu_seconds(self, quiet_seconds: float = 0.1) -> float:
+        """The members' CPU time, once they have done the work that requests left behind. They
+        have when they use less than a tenth of a core for `quiet_seconds`."""
         def exact() -> float:
             return sum(time.clock_gettime(~pid << 3 | 2) for pid in self.pids())
 
-        end, before = time.monotonic() + 120, exact()
+        end, before = time.monotonic() + 900, exact()
         while time.monotonic() < end:
-            time.sleep(0.1)
-            if (now := exact()) - before < 0.01:
+            time.sleep(quiet_seconds)
+            if (now := exact()) - before < quiet_seconds / 10:
                 return now
             before = now
         raise RuntimeError(f"{self.kind} does not come to rest")
@@ -217,23 +241,23 @@ class Peer:
         shutil.rmtree(self.directory, ignore_errors=True)
 
 
-class PeakMemory(threading.Thread):
-    """The most private memory of a cluster while this runs."""
+@contextmanager
+def sampling(read: Callable[[], float], seconds: float) -> Iterator[list[float]]:
+    """Collects what a function gives at the start, every so many seconds, and at the end."""
+    samples, over = [read()], threading.Event()
 
-    def __init__(self, peer):
-        super().__init__(daemon=True)
-        self.peer, self.before, self.over = peer, peer.private_mb(), threading.Event()
-        self.most = self.before
-        self.start()
+    def watch() -> None:
+        while not over.wait(seconds):
+            samples.append(read())
 
-    def run(self):
-        while not self.over.wait(0.05):
-            self.most = max(self.most, self.peer.private_mb())
-
-    def added(self):
-        self.over.set()
-        self.join()
-        return self.most - self.before
+    with ThreadPoolExecutor(1) as pool:
+        watching = pool.submit(watch)
+        try:
+            yield samples
+        finally:
+            over.set()
+    watching.result()
+    samples.append(read())
 
 
 def cpu_of_children():

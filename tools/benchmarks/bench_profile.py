@@ -3,18 +3,18 @@
 import os
 import re
 import shutil
-import signal
 import subprocess
 import sys
 import tempfile
 import time
-from collections.abc import Callable, Iterator
-from contextlib import closing, contextmanager
+from collections.abc import Callable
+from contextlib import closing
 
 import bench_store
 from bench_kubernetes import IN_FLIGHT, OBJECTS, SIZES, fill_objects
 from bench_load import filled, h2load, load
 from bench_peer import BINARIES, Peer, cpu_of_children
+from bench_perf import CONTEXT_SWITCHES, SYSTEM_CALLS, counting, perf
 from wire import field, put
 
 # What a library of the process is to a reader, or a function of the program itself; the rest is
@@ -31,8 +31,7 @@ PARTS = (
     ("zstd", re.compile(r"libzstd")),
 )
 KEY = b"/bench/000000000"
-TRACING = "/sys/kernel/tracing"
-COUNTED = {"raw_syscalls:sys_enter": "system calls", "context-switches": "thread hand-overs"}
+COUNTED = {"system calls": SYSTEM_CALLS, "thread hand-overs": CONTEXT_SWITCHES}
 
 
 def loads(milliseconds):
@@ -81,30 +80,12 @@ def kubernetes_loads(milliseconds: int) -> list[tuple[str, Callable[[Peer], int]
             for size in SIZES for in_flight in IN_FLIGHT]
 
 
-@contextmanager
-def perf(peer: Peer, *arguments: str) -> Iterator[None]:
-    """Has perf follow the servers meanwhile."""
-    with subprocess.Popen(["perf", *arguments, "-p", ",".join(map(str, peer.pids()))],
-                          stdout=subprocess.DEVNULL, stderr=subprocess.DEVNULL) as process:
-        try:
-            time.sleep(0.5)
-            yield
-        finally:
-            process.send_signal(signal.SIGINT)
-
-
 def counts(peer: Peer, run: Callable[[Peer], int]) -> str:
     """The system calls and the thread hand-overs of all members, for one request."""
-    if not os.path.ismount(TRACING):
-        subprocess.run(["mount", "-t", "tracefs", "tracefs", TRACING], check=True)
-    with tempfile.NamedTemporaryFile("r") as file:
-        with perf(peer, "stat", "-x", ";", "-o", file.name, "-e", ",".join(COUNTED)):
-            requests = run(peer)
-        found = {event: number for number, event
-                 in re.findall(r"^(\d+);;([^;]+);", file.read(), re.MULTILINE)}
-    if missing := COUNTED.keys() - found.keys():
-        sys.exit(f"perf cannot count {', '.join(sorted(missing))}")
-    return ", ".join(f"{int(found[event]) / requests:.3g} {name}" for event, name in COUNTED.items())
+    found: dict[str, float] = {}
+    with counting(peer, COUNTED, found):
+        requests = run(peer)
+    return ", ".join(f"{number / requests:.3g} {name}" for name, number in found.items())
 
 
 def report(data):

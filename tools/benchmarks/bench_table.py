@@ -11,8 +11,11 @@ import subprocess
 
 FOLDER = pathlib.Path(__file__).resolve().parents[2] / "docs" / "performance"
 KINDS = ("martlet", "etcd")
+# These take hours, so they run only when they are named. The second is of the previous release.
+SUSTAINED = ("sustained", "sustained-previous")
 # In the order of the record.
-SECTIONS = ("kubernetes", "throughput", "watch", "list", "heat", "leases", "gap", "memory", "start")
+SECTIONS = ("kubernetes", "throughput", "watch", "list", "heat", "leases", "gap", "memory", "start",
+            *SUSTAINED)
 COLUMNS = ["section", "figure", "better", "goal", "kind", "round", "value", "cpu_s_per_1000"]
 
 
@@ -159,7 +162,7 @@ class Table:
                                              number, f"{one.value:.6g}", cpu])
 
 
-def record(table, lines, arguments, folder=FOLDER):
+def record(table, lines, arguments, folder=FOLDER, markdown=Table.markdown):
     """Sections of this run; the others stay as they were recorded last. `lines` is by section."""
     every = Table()
     every.read(folder / "store.csv", without=lines)
@@ -170,7 +173,7 @@ def record(table, lines, arguments, folder=FOLDER):
     words = [word for word in arguments if word != "--only" and word not in SECTIONS]
     for section, said in lines.items():
         command = " ".join(["tools/bench store", *words, "--only", section])
-        entry = f"`{command}`, {os.cpu_count()} cores, {said[0]}:\n\n{table.markdown(section)}"
+        entry = f"`{command}`, {os.cpu_count()} cores, {said[0]}:\n\n{markdown(table, section)}"
         begin, end = f"<!-- tools/bench store --only {section} -->\n", "<!-- end -->\n"
         before, rest = text.split(begin, 1)
         text = before + begin + entry + end + rest.split(end, 1)[1]
@@ -184,7 +187,7 @@ def plot(table, folder):
         print("no plot: gnuplot is not installed (apt-get install gnuplot-nox)")
         return
     rows = [(name, row.ratio() if row.better == "more" else 1 / max(1e-3, row.ratio()))
-            for name, row in table.rows.items()]
+            for name, row in table.rows.items() if row.goal]
     data = "\n".join(
         f'{len(rows) - i} {value:.3f} "{name}"' for i, (name, value) in enumerate(rows))
     script = f"""

@@ -6,6 +6,7 @@ from pathlib import Path
 import bench_table
 import real_record
 from bench_kubernetes import API_SERVER_ROW
+from figure_text import amount, table
 from figures import Figures
 from real_results import Results
 
@@ -32,20 +33,10 @@ class Run:
     real_peers: str
 
 
-def amount(value: float, unit: str = "") -> str:
-    digits = f"{value:,.0f}" if value >= 100 else f"{value:.3g}"
-    return f"{digits} {unit}".strip()
-
-
 def compared(ours: float, theirs: float | None, unit: str = "") -> list[str]:
     if theirs is None:
         raise ValueError("a comparison lacks the peer's figure")
     return [amount(ours, unit), amount(theirs, unit), f"{ours / theirs:.2f}x" if theirs else ""]
-
-
-def table(heading: list[str], rows: list[list[str]]) -> str:
-    first, *rest = (f"| {' | '.join(cells)} |" for cells in [heading, *rows])
-    return "\n".join([first, "|---" * len(heading) + "|", *rest])
 
 
 def store_rows(run: Run) -> list[list[str]]:
