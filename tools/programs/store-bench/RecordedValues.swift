@@ -56,13 +56,16 @@ struct RecordedValues: ObjectValues {
             .quotientAndRemainder(dividingBy: UInt64(history.count))
         let recorded: Version = history[Int(step)]
         var value: Bytes = recorded.value
+        var bytes: MutableSpan<UInt8> = value.mutableSpan
         for slot in recorded.slots {
             let owner: UInt64 = slot.isShared ? UInt64(workload) : UInt64(number) ^ (life << 32)
             var random = SeededRandom(owner, slot.identity)
-            for place in slot.offset..<slot.offset + slot.length {
-                // A multiplication picks the letter, because a division would slow the generator.
-                let letter: UInt64 = ((random.next() >> 32) * UInt64(slot.alphabet.count)) >> 32
-                value[place] = slot.alphabet[Int(letter)]
+            let alphabet: Span<UInt8> = slot.alphabet.span
+            var bits: UInt64 = 0
+            // The generator shares the cores with the store, so one number picks eight letters.
+            for place in 0..<slot.length {
+                bits = place % 8 == 0 ? random.next() : bits >> 8
+                bytes[slot.offset + place] = alphabet[(Int(bits & 0xff) * alphabet.count) >> 8]
             }
         }
         return value
