@@ -63,7 +63,7 @@ def join_script(server, guest, **more):
 
 
 @contextlib.contextmanager
-def private_cgroups():
+def private_cgroups(propagation="private"):
     """Yields a command prefix under which new cgroups are the root, since a kubelet takes over
     /kubepods. What still runs in them at the end is killed."""
     name = f"martlet-test-{os.urandom(4).hex()}"
@@ -99,6 +99,7 @@ def private_cgroups():
                     (folder / file).write_text((folder.parent / file).read_text())
         enter = "".join(f"echo 0 >'{folder}/cgroup.procs'; " for folder in mounts)
         yield ["sh", "-ec", enter + 'exec unshare --cgroup --mount "$@"', "-",
+               "--propagation=" + propagation,
                "sh", "-ec", "; ".join(mounts.values()) + '; exec "$@"', "-"]
     finally:
         wait_for("the cgroups are removed", is_removed)
@@ -126,7 +127,9 @@ cni = {{bin_dir = {json.dumps(plugins)}, conf_dir = "{home}/cni"}}
 """)
     script = ("containerd --config containerd.toml &"
               f" until test -e imported; do sleep 0.1; done; {then or ''}\nwait")
-    with private_cgroups() as prefix, open(home / "peers.log", "w") as log:
+    # As on a real host, others see the pods' network namespaces. All other mounts are private.
+    machine.run("sh", "-ec", "mkdir -p /run/netns; mount --make-shared -t tmpfs tmpfs /run/netns")
+    with private_cgroups("unchanged") as prefix, open(home / "peers.log", "w") as log:
         process = subprocess.Popen([*machine.enter, *prefix, "sh", "-ec", script],
                                    stdout=log, stderr=log)
         try:

@@ -192,8 +192,8 @@ class Containerd(SharedPodTests, unittest.TestCase):
                       self.image("import", str(path)).out)
         self.image("import", image.save(path, "mine:2", "oci"))
         image.save(path, None, "oci")
-        self.assertIn("--name", self.image("import", str(path), check=False).err)
-        self.image("import", str(path), "--name=mine:3")
+        self.assertIn("--tag", self.image("import", str(path), check=False).err)
+        self.image("import", str(path), "--tag=mine:3")
         self.image("remove", "mine:1")
         listed = self.image("list").out
         self.assertEqual(re.findall(r"mine:(\d) .* node-1,node-2", listed), ["2", "3"])
