@@ -166,7 +166,7 @@ public final class KeyspaceStore: Store {
     }
 
     public func watch(_ request: WatchRequest) -> any WatchStream {
-        Watch(keyspace.watch(request))
+        keyspace.watch(request)
     }
 
     public func leaseGrant(id: Int64, ttlSeconds: Int64, _ done: @escaping Completion<LeaseStatus>)
@@ -253,25 +253,5 @@ public final class KeyspaceStore: Store {
             if change.isRaised { condition.raised.append(change) }
         }
         done(.success(()))
-    }
-
-    public final class Watch: WatchStream {
-        private let watch: KeyspaceWatch
-
-        public init(_ watch: KeyspaceWatch) {
-            self.watch = watch
-        }
-
-        public func next(
-            bytesMax: Int, _ done: @escaping @Sendable (Result<WatchBatch, StoreError>) -> Void
-        ) {
-            watch.next(bytesMax: bytesMax, done)
-        }
-
-        public func eventsAtHand(bytesMax: Int) -> WatchBatch? {
-            watch.eventsAtHand(bytesMax: bytesMax)
-        }
-        public func requestProgress() { watch.requestProgress() }
-        public func cancel() { watch.cancel() }
     }
 }

@@ -70,7 +70,7 @@ extension Keyspace {
         let view = unsafe transaction.view
         let name = Bytes(StoredState.name.utf8)
         let applier = unsafe Applier(
-            transaction.changes, tables, StoredState(), loadsPrevious: false)
+            transaction.changes, tables, StoredState())
         if let bytes = try applier.view.get(name, in: tables.meta) {
             let stored = try StoredState(decoding: bytes)
             // All of them were made before the state: a damaged name hides one.
@@ -98,7 +98,7 @@ extension Keyspace {
         _ transaction: borrowing WriteTransaction, _ tables: Tables
     ) throws(KeyspaceError) -> AuthSnapshot {
         let applier = unsafe Applier(
-            transaction.changes, tables, StoredState(), loadsPrevious: false)
+            transaction.changes, tables, StoredState())
         guard let blob = try applier.view.blob(authName), !Mutant.isOn(.usersForgotten) else {
             return .initial
         }

@@ -13,6 +13,10 @@ public final class Keyspace: Sendable {
         public var inMapBytesMax = Int.max
         /// Recent events kept in memory for watchers; older ones are read from the file.
         public var recentEventBytesMax = 8 << 20
+        /// A watcher that takes pages gets a `LargeCommit` if a commit has more than this for it.
+        public var watchedCommitBytesMax: Int = 1 << 20
+        /// Keys that a deletion of a range or a lease holds at a time.
+        public var deletedKeysPerPage: Int = 1024
         /// Records that one `apply` looks at, at least, to carry on with a compaction.
         public var compactionRecordsPerApply = 500
         /// Records that a compaction looks at in one step while nothing is applied.

@@ -136,8 +136,7 @@ extension Keyspace {
     /// Gives a file that was found to be unsealed its seal. Call it before any other change.
     public func seal(after finding: KeyspaceAudit.Finding) throws(KeyspaceError) {
         guard case .unsealed(let sum) = finding else { return }
-        try change(loadsPrevious: false) { applier throws(KeyspaceError) in applier.seal.base = sum
-        }
+        try change { applier throws(KeyspaceError) in applier.seal.base = sum }
     }
 }
 

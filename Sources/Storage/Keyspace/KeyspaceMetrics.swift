@@ -25,7 +25,7 @@ public final class KeyspaceMetrics: MetricSource {
 
     /// A batch was applied and committed.
     func applied(
-        _ batch: [AppliedEntry], _ groups: [EventGroup], began: MonotonicTime,
+        _ batch: [AppliedEntry], _ changes: BatchEvents, began: MonotonicTime,
         commitBegan: MonotonicTime, ended: MonotonicTime
     ) {
         apply.observe(from: began, to: ended)
@@ -41,21 +41,10 @@ public final class KeyspaceMetrics: MetricSource {
             default: break
             }
         }
-        var (putCount, putSum, deleteCount) = (0, 0, 0)
-        for group in groups {
-            for event in group.events {
-                if event.kind == .put {
-                    putCount += 1
-                    putSum += event.keyValue.key.count + event.keyValue.value.count
-                } else {
-                    deleteCount += 1
-                }
-            }
-        }
-        puts.add(putCount)
-        putBytes.add(putSum)
-        deletes.add(deleteCount)
-        events.add(putCount + deleteCount)
+        puts.add(changes.puts)
+        putBytes.add(changes.putBytes)
+        deletes.add(changes.deletes)
+        events.add(changes.count)
     }
 
     /// A transaction was answered without the log.

@@ -134,7 +134,7 @@ public struct LocalStore: Store {
 
     public func watch(_ request: WatchRequest) -> any WatchStream {
         guard let keyspace = replica.keyspace else { return ClosedWatch(.noLeader) }
-        return LocalWatch(keyspace.watch(request, by: permit))
+        return keyspace.watch(request, by: permit)
     }
 
     public func leaseGrant(

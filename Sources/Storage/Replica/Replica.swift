@@ -49,7 +49,7 @@ public final class Replica: Sendable {
         var configuration = configuration
         configuration.settings.keyspace.countsCrashes = true
         configuration.settings.keyspace.budget = configuration.budget
-        configuration.settings.keyspace.inMapBytesMax = Int(configuration.inPlaceBytesMax)
+        configuration.settings.keyspace.inMapBytesMax = configuration.inMapBytesMax
         let inbox = shared.inbox
         configuration.settings.keyspace.onDamage = { inbox.sendAlways(.damaged($0)) }
         let opened: OpenedReplica

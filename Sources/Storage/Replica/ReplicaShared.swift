@@ -42,7 +42,7 @@ final class ReplicaShared: Sendable {
         set { outOfService.store(newValue, ordering: .releasing) }
     }
 
-    /// The core's progress counter: it publishes its status at the end of each round.
+    /// The core's progress counter: each round adds to it, and a long one several times.
     var rounds: UInt64 { published.load(ordering: .relaxed) }
 
     /// The verdict of `CoreWatchdog`.
@@ -68,8 +68,10 @@ final class ReplicaShared: Sendable {
         for request in inbox.take(where: \.isRequest) { request.refuse(error) }
     }
 
+    func noteProgress() { published.wrappingAdd(1, ordering: .relaxed) }
+
     func publish(_ new: ReplicaStatus) {
-        published.wrappingAdd(1, ordering: .relaxed)
+        noteProgress()
         term.store(new.term, ordering: .relaxed)
         status.withLock { $0 = new }
     }

@@ -19,6 +19,7 @@ final class ReplicaShell: ReplicaEnvironment {
     private let inPlaceBytesMax: Int64
     private let feed: LogFeed
     private let writeback: Writeback
+    private let lastSignOfLife: Locked<MonotonicTime> = Locked(MonotonicTime(nanoseconds: 0))
 
     init(
         _ configuration: ReplicaConfiguration, directory: ReplicaDirectory, shared: ReplicaShared,
@@ -55,6 +56,17 @@ final class ReplicaShell: ReplicaEnvironment {
     }
 
     func send(_ answers: [PeerAnswer], to peer: UInt64) { transport.send(answers, to: peer) }
+
+    func isSignOfLifeDue(inRoundSince start: MonotonicTime) -> Bool {
+        let now: MonotonicTime = .now()
+        return lastSignOfLife.withLock { last in
+            guard now >= max(last, start).advanced(milliseconds: settings.heartbeatMilliseconds)
+            else { return false }
+            last = now
+            shared.noteProgress()
+            return true
+        }
+    }
 
     func isUp(_ peer: UInt64) -> Bool { transport.isUp(peer) }
 

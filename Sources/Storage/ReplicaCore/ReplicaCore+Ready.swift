@@ -16,7 +16,7 @@ extension ReplicaCore {
             begin(ready)
             let commands: [Command?] = try ready.committed.map(Self.command)
             if Self.mayTakeLong(ready.committed, commands) {
-                // No heartbeat leaves meanwhile: followers that apply the same do not miss them.
+                // The followers then apply it at the same time, and are ready as soon.
                 environment.send(raft?.takePostponed() ?? [])
                 if isBrief {
                     if Mutant.isOn(.readsBeforeResume), let last = ready.committed.last {
@@ -118,7 +118,7 @@ extension ReplicaCore {
         let last: Entry = entries[entries.count - 1]
         let results: [CommandResult]
         do throws(KeyspaceError) {
-            results = try keyspace.apply(batch)
+            results = try keyspace.apply(batch, pulse: pulse)
         } catch {
             throw ReplicaFailure(error)
         }

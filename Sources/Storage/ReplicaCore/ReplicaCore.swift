@@ -55,6 +55,7 @@ public final class ReplicaCore {
     var interrupted: (ready: Ready, commands: [Command?])?
     /// What the environment was last told: `ReplicaEnvironment.publish(isAlone:)`.
     var isAlone = false
+    private(set) lazy var pulse = Pulse { [unowned self] in showSignOfLife() }
 
     var ticks: UInt64 { clock.ticks }
     /// `.stop` came: the caller ends with `stop()`.

@@ -1,3 +1,4 @@
+public import Basics
 public import Disks
 public import Keyspace
 public import Raft
@@ -90,6 +91,9 @@ public protocol ReplicaEnvironment: AnyObject, Sendable {
 
     /// The time on the wall, milliseconds since 1970, for the stamps of commands; 0 without one.
     func wallMilliseconds() -> UInt64
+    /// Asked often while entries are applied, which counts as progress. True once in each heartbeat
+    /// interval that the round lasts; never where no time passes within a round.
+    func isSignOfLifeDue(inRoundSince start: MonotonicTime) -> Bool
 
     // MARK: Whom it concerns
 
@@ -115,6 +119,7 @@ extension ReplicaEnvironment {
     public func diskSpace() -> DiskSpace? { nil }
     public func defragment(_ keyspace: Keyspace) {}
     public func wallMilliseconds() -> UInt64 { 0 }
+    public func isSignOfLifeDue(inRoundSince start: MonotonicTime) -> Bool { false }
     public func publish(isAlone: Bool) {}
     public func publish(isOutOfService: Bool) {}
 }

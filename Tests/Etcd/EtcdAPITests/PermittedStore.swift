@@ -42,7 +42,7 @@ struct PermittedStore: Store {
     }
 
     func watch(_ request: WatchRequest) -> any WatchStream {
-        KeyspaceStore.Watch(whole.keyspace.watch(request, by: permit))
+        whole.keyspace.watch(request, by: permit)
     }
 
     func leaseGrant(id: Int64, ttlSeconds: Int64, _ done: @escaping Completion<LeaseStatus>) {

@@ -126,6 +126,7 @@ private final class Follower: Sendable {
         options.recentEventBytesMax = 8000
         options.compactionRecordsPerApply = 3
         if seed % 2 == 1 { options.packing = .eager }
+        if seed % 3 == 1 { (options.deletedKeysPerPage, options.recentEventBytesMax) = (1, 900) }
         var operations = RandomOperations(random: SeededRandom(seed: UInt64(seed)))
         var model = Model()
         var followers: [Follower] = []

@@ -50,6 +50,41 @@ import Testing
         #expect(!fixture.core.isInterrupted && fixture.environment.status.appliedIndex == 2)
     }
 
+    private static let filling = Command.transaction(
+        TransactionRequest(
+            success: (0..<1000).map { .put(PutRequest(key: Bytes("k\($0)".utf8), value: [])) }))
+    private static let counting = transaction(.range(RangeRequest(.all)), put)
+
+    @Test(arguments: [transaction(wide), counting], [false, true])
+    func `A leader sends heartbeats while an entry takes long`(command: Command, isLong: Bool)
+        throws
+    {
+        let fixture = try leader(of: Self.filling)
+        defer { fixture.end() }
+        try fixture.acknowledge()
+        try fixture.step([fixture.write(command)])
+        let before = fixture.environment.messages.count
+        fixture.environment.isRoundLong = isLong
+        try fixture.acknowledge()
+        let signs = fixture.environment.messages[before...].filter {
+            $0.body == .heartbeat(commit: 0, read: 0) && $0.term == 1
+        }
+        #expect(Set(signs.map(\.to)) == (isLong ? [2, 3] : []))
+    }
+
+    @Test func `A follower answers its leader while an entry takes long`() throws {
+        let fixture = try CoreFixture()
+        defer { fixture.end() }
+        fixture.environment.isRoundLong = true
+        let entry = Entry(term: 1, index: 1, kind: .normal, payload: Self.filling.encode())
+        try fixture.step([
+            fixture.message(.append(prevIndex: 0, prevTerm: 0, entries: [entry], commit: 1))
+        ])
+        let signs = fixture.environment.messages.filter { $0.body == .heartbeatResponse(read: 0) }
+        #expect(fixture.environment.status.appliedIndex == 1)
+        #expect(Set(signs.map(\.to)) == [2])
+    }
+
     @Test func `A put is applied in a brief round, and its commit waits for the next`() throws {
         let fixture = try leader(of: Self.transaction(Self.put))
         defer { fixture.end() }

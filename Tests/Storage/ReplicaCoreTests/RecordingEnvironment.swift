@@ -99,6 +99,8 @@ final class RecordingEnvironment: ReplicaEnvironment, @unchecked Sendable {
 
     // MARK: What is done at once
 
+    var isRoundLong = false
+    func isSignOfLifeDue(inRoundSince start: MonotonicTime) -> Bool { isRoundLong }
     func isUp(_ peer: UInt64) -> Bool { !down.contains(peer) }
     func setMembers(_ members: [ReplicaMember], invitations: [Invitation]) { dialled = members }
     func archivedIndex() -> UInt64 { archived }

@@ -57,7 +57,12 @@ extension Applier {
     private func refusal(
         writingKeysOf lease: Int64, _ permit: AuthPermit
     ) throws(KeyspaceError) -> StoreError? {
-        permit.refusal(writingAll: try view.keys(ofLease: lease))
+        var refusal: StoreError?
+        try view.visitKeys(ofLease: lease) { key in
+            refusal = permit.refusal(writing: .key(key))
+            return refusal == nil
+        }
+        return refusal
     }
 }
 

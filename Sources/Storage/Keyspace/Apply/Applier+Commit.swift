@@ -24,28 +24,24 @@ extension Applier {
             }
         }
         let first = revision + 1
-        var events: [Event] = []
-        events.reserveCapacity(work.count)
         for (number, item) in work.enumerated() {
             let position = RecordPosition(revision: first + Int64(number), sub: 0)
             let following = UInt32(work.count - 1 - number)
             switch item.mutation {
             case .put(let key, let value, let lease):
-                events.append(
+                events.add(
                     try write(
                         key, value, lease: lease, at: position, following: following,
                         over: item.existing))
             case .delete(let key):
                 guard let existing = item.existing else { continue }
-                events.append(
-                    try remove(key, at: position, following: following, existing))
+                events.add(try remove(key, at: position, following: following, existing))
             }
         }
         let last = revision + Int64(work.count)
-        if !events.isEmpty {
+        if !work.isEmpty {
             stored.state.revision = last
-            groups.append(
-                EventGroup(first: first, last: last, events: events, hasPrevious: loadsPrevious))
+            events.endCommit(first: first, last: last)
         }
         return .success(.committed(first: first, last: last))
     }

@@ -18,24 +18,24 @@ extension Applier {
     /// Deletes the lease's keys on one revision, in key order, and the lease.
     mutating func revoke(_ id: Int64) throws(KeyspaceError) -> Result<Int64, StoreError> {
         guard let lease = try view.lease(id) else { return .failure(.leaseNotFound) }
-        var events: [Event] = []
-        for key in try view.keys(ofLease: id) {
-            guard let existing = try view.current(key), existing.lease == id else {
-                throw unsafe withRaw(LeaseEntry.key(id)) { raw in
-                    unsafe KeyspaceError(
-                        damaged: .leaseKeys, raw, "\(key.readable) is not the lease's")
+        var position = RecordPosition(revision: revision + 1, sub: 0)
+        while case let page = try view.keys(ofLease: id, limit: keysPerPage), !page.isEmpty {
+            for key in page {
+                guard let existing = try view.current(key), existing.lease == id else {
+                    throw unsafe withRaw(LeaseEntry.key(id)) { raw in
+                        unsafe KeyspaceError(
+                            damaged: .leaseKeys, raw, "\(key.readable) is not the lease's")
+                    }
                 }
+                events.add(try remove(key, at: position, existing))
+                position = position.next
             }
-            let position = RecordPosition(revision: revision + 1, sub: UInt32(events.count))
-            events.append(try remove(key, at: position, existing))
         }
         try delete(LeaseEntry.key(id), in: tables.leases)
         stored.contentHash &-= lease.hash(id: id)
-        if !events.isEmpty {
+        if position.sub > 0 {
             stored.state.revision += 1
-            groups.append(
-                EventGroup(
-                    first: revision, last: revision, events: events, hasPrevious: loadsPrevious))
+            events.endCommit(first: revision, last: revision)
         }
         return .success(revision)
     }

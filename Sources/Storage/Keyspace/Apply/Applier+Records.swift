@@ -56,7 +56,7 @@ extension Applier {
     private func loadPrevious(
         _ key: Bytes, _ existing: IndexEntry?, at position: RecordPosition
     ) throws(KeyspaceError) -> KeyValue? {
-        guard loadsPrevious else { return nil }
+        guard events.loadsPrevious else { return nil }
         let isChangedTwice = existing.map { $0.revision == position.revision } ?? (position.sub > 0)
         if isChangedTwice { return try view.value(of: key, before: position.revision) }
         guard let existing else { return nil }

@@ -15,12 +15,9 @@ extension Applier {
         if isAnswered { answerBytesLeft -= answerBytes }
         var run = Run(revision: revision + 1, isAnswered: isAnswered)
         let response = try execute(path, &run)
-        if !run.events.isEmpty {
+        if run.changes > 0 {
             stored.state.revision = run.revision
-            groups.append(
-                EventGroup(
-                    first: run.revision, last: run.revision, events: run.events,
-                    hasPrevious: loadsPrevious))
+            events.endCommit(first: revision, last: revision)
         }
         return isAwaited && !isAnswered ? .failure(.answerLost) : .success(response)
     }
@@ -35,9 +32,8 @@ extension Applier {
         let existing = try view.current(put.key)
         let event = try write(put.key, put.value, lease: put.lease, at: position, over: existing)
         stored.state.revision = position.revision
-        groups.append(
-            EventGroup(
-                first: revision, last: revision, events: [event], hasPrevious: loadsPrevious))
+        events.add(event)
+        events.endCommit(first: revision, last: revision)
         return .success(
             TransactionResponse(
                 revision: revision, succeeded: true, responses: [.put(PutResponse(previous: nil))]))
@@ -49,12 +45,10 @@ extension Applier {
         let revision: Int64
         /// Without this, ranges and previous values are left out of the response.
         let isAnswered: Bool
-        var events: [Event] = []
+        var changes: UInt32 = 0
 
-        var position: RecordPosition {
-            RecordPosition(revision: revision, sub: UInt32(events.count))
-        }
-        var pending: Int64 { events.isEmpty ? 0 : 1 }
+        var position: RecordPosition { RecordPosition(revision: revision, sub: changes) }
+        var pending: Int64 { changes == 0 ? 0 : 1 }
     }
 
     private mutating func execute(
@@ -92,25 +86,35 @@ extension Applier {
         }
         let value = request.ignoresValue ? previous?.value ?? [] : request.value
         let lease = request.ignoresLease ? existing?.lease ?? 0 : request.lease
-        run.events.append(
-            try write(request.key, value, lease: lease, at: run.position, over: existing))
+        events.add(try write(request.key, value, lease: lease, at: run.position, over: existing))
+        run.changes += 1
         return PutResponse(previous: isAnswered ? previous : nil)
     }
 
     private mutating func execute(
         _ request: DeleteRangeRequest, _ run: inout Run
     ) throws(KeyspaceError) -> DeleteRangeResponse {
-        var doomed: [IndexedKey] = []
-        unsafe try view.scanCurrent(request.range) { key, entry in
-            doomed.append(IndexedKey(key: unsafe key.bytes, entry: entry))
-            return true
-        }
-        var response = DeleteRangeResponse(deleted: Int64(doomed.count), previous: [])
-        for item in doomed {
-            if run.isAnswered, request.wantsPrevious {
-                response.previous.append(try view.keyValue(item))
+        var response = DeleteRangeResponse(deleted: 0, previous: [])
+        var rest: KeyRange? = request.range
+        while let range: KeyRange = rest.take() {
+            var page: [IndexedKey] = []
+            unsafe try view.scanCurrent(range) { found, entry in
+                let key: Bytes = unsafe found.bytes
+                if page.count >= keysPerPage, KeyName.mayPart(page[page.count - 1].key, from: key) {
+                    rest = KeyRange(start: key, end: range.end)
+                    return false
+                }
+                page.append(IndexedKey(key: key, entry: entry))
+                return true
             }
-            run.events.append(try remove(item.key, at: run.position, item.entry))
+            for item in page {
+                if run.isAnswered, request.wantsPrevious {
+                    response.previous.append(try view.keyValue(item))
+                }
+                events.add(try remove(item.key, at: run.position, item.entry))
+                run.changes += 1
+            }
+            response.deleted += Int64(page.count)
         }
         return response
     }

@@ -9,9 +9,11 @@ import LMDB
     var stored: StoredState
     let seal: Seal.Change
     /// What watchers get after the commit.
-    var groups: [EventGroup] = []
-    /// Whether a watcher wants previous values; then events carry them from the start.
-    let loadsPrevious: Bool
+    var events: BatchEvents
+    /// Counts the work; nil if nobody listens.
+    var pulse: Pulse?
+    /// Keys that a deletion of many holds at a time.
+    var keysPerPage: Int = .max
     var auth: AuthSnapshot
     /// Whether somebody waits for what the command answers that is applied.
     private(set) var isAwaited = true
@@ -22,20 +24,21 @@ import LMDB
 
     @unsafe init(
         _ changes: TransactionChanges, _ tables: Tables, _ stored: StoredState,
-        loadsPrevious: Bool, auth: AuthSnapshot = .initial, seal: Seal.Change = Seal.Change()
+        events: BatchEvents = BatchEvents(), auth: AuthSnapshot = .initial,
+        seal: Seal.Change = Seal.Change()
     ) {
         self.seal = seal
         unsafe self.changes = changes
         self.tables = tables
         self.stored = stored
-        self.loadsPrevious = loadsPrevious
+        self.events = events
         self.auth = auth
     }
 
     var revision: Int64 { stored.state.revision }
 
     /// The state with everything applied so far.
-    var view: StateView { unsafe StateView(changes.view, tables, stored) }
+    var view: StateView { unsafe StateView(changes.view, tables, stored, pulse: pulse) }
 
     mutating func apply(_ entry: AppliedEntry) throws(KeyspaceError) -> CommandResult {
         stored.state.appliedIndex = entry.index
@@ -100,6 +103,7 @@ import LMDB
     func append(
         _ key: UnsafeRawBufferPointer, count: Int, in database: Database
     ) throws(LMDBError) -> UnsafeMutableRawBufferPointer {
+        pulse?.step()
         seal.difference &+= unsafe sealTerm(of: key, in: database)
         return unsafe try changes.append(key, count: count, in: database)
     }
@@ -126,6 +130,7 @@ import LMDB
     func delete(
         _ key: UnsafeRawBufferPointer, in database: Database
     ) throws(KeyspaceError) -> Bool {
+        pulse?.step()
         let term: UInt64 = unsafe sealTerm(of: key, in: database)
         do throws(LMDBError) {
             guard unsafe try changes.delete(key, in: database) else { return false }

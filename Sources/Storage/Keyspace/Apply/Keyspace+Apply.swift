@@ -2,17 +2,24 @@ public import Basics
 import LMDB
 
 extension Keyspace {
+    /// Of a batch's changes, so many make a compaction go faster, whose findings take memory.
+    private static let compactingChangesMax: Int = 16_384
+
     /// Applies committed entries in order, in one transaction of the file. Entries up to the
     /// applied index are skipped and answer `none`; a gap is a programming error. After an
     /// error nothing of the batch took effect.
-    public func apply(_ batch: [AppliedEntry]) throws(KeyspaceError) -> [CommandResult] {
+    public func apply(
+        _ batch: [AppliedEntry], pulse: Pulse? = nil
+    ) throws(KeyspaceError) -> [CommandResult] {
         if batch.isEmpty { return [] }
         var results: [CommandResult] = []
         results.reserveCapacity(batch.count)
-        let loadsPrevious = hub.wantsPrevious
+        let events = BatchEvents(
+            loadsPrevious: hub.wantsPrevious, bytesMax: options.recentEventBytesMax)
         let removable = stored.withLock { $0.isCompacting } ? readers.beginRemoval() : nil
         defer { if removable != nil { readers.endRemoval() } }
-        try change(loadsPrevious: loadsPrevious, batch) { applier throws(KeyspaceError) in
+        try change(events, batch) { applier throws(KeyspaceError) in
+            (applier.pulse, applier.keysPerPage) = (pulse, options.deletedKeysPerPage)
             applier.answerBytesLeft = options.answerBytesLeft
             for entry in batch {
                 let applied = applier.stored.state.appliedIndex
@@ -25,7 +32,7 @@ extension Keyspace {
             }
             guard let removable else { return }
             // Twice what was written, so that a compaction ends however much is written beside it.
-            let written = applier.groups.reduce(0) { $0 + $1.events.count }
+            let written = min(applier.events.count, Self.compactingChangesMax)
             try applier.removeCompacted(
                 records: max(options.compactionRecordsPerApply, 2 * written), through: removable)
         }
@@ -45,7 +52,7 @@ extension Keyspace {
         let removable = readers.beginRemoval()
         defer { readers.endRemoval() }
         guard before.compactScan.revision <= removable else { return false }
-        try change(loadsPrevious: false) { applier throws(KeyspaceError) in
+        try change { applier throws(KeyspaceError) in
             try applier.removeCompacted(records: records, through: removable)
         }
         return stored.withLock { $0.isCompacting && $0.compactScan.revision <= removable }
@@ -53,7 +60,7 @@ extension Keyspace {
 
     /// Stores or, with nil, removes a named blob.
     public func setMeta(_ name: String, _ value: Bytes?) throws(KeyspaceError) {
-        try change(loadsPrevious: false) { applier throws(KeyspaceError) in
+        try change { applier throws(KeyspaceError) in
             try applier.putBlob(name, value)
         }
     }
@@ -62,17 +69,17 @@ extension Keyspace {
     ///
     /// - Parameter batch: the entries that `body` applies, for the metrics.
     func change(
-        loadsPrevious: Bool, _ batch: [AppliedEntry] = [],
+        _ events: BatchEvents = BatchEvents(), _ batch: [AppliedEntry] = [],
         _ body: (inout Applier) throws(KeyspaceError) -> Void
     ) throws(KeyspaceError) {
         try backlog.withLock { backlog throws(KeyspaceError) in
-            try commit(loadsPrevious: loadsPrevious, batch, body)
+            try commit(events, batch, body)
             backlog?.add(batch)
         }
     }
 
     private func commit(
-        loadsPrevious: Bool, _ batch: [AppliedEntry],
+        _ events: BatchEvents, _ batch: [AppliedEntry],
         _ body: (inout Applier) throws(KeyspaceError) -> Void
     ) throws(KeyspaceError) {
         guard let environment = readers.environment else {
@@ -85,7 +92,7 @@ extension Keyspace {
         }
         var applier = unsafe Applier(
             transaction.changes, readers.tables, stored.withLock { $0 },
-            loadsPrevious: loadsPrevious, auth: auth)
+            events: events, auth: auth)
         try readers.noting { () throws(KeyspaceError) in
             try body(&applier)
             try applier.storeState()
@@ -94,13 +101,13 @@ extension Keyspace {
         let commitBegan = MonotonicTime.now()
         do throws(LMDBError) { try transaction.commit() } catch { throw KeyspaceError(error) }
         options.metrics.applied(
-            batch, applier.groups, began: began, commitBegan: commitBegan, ended: .now())
+            batch, applier.events, began: began, commitBegan: commitBegan, ended: .now())
         let after = applier.stored
         stored.withLock { $0 = after }
         if applier.largestUpdateBytes >= options.packing.deltas.valueBytesMin {
             packer.noteLargeUpdate(at: after.state.revision)
         }
-        hub.publish(applier.groups, after.state)
+        hub.publish(applier.events, after.state)
         compactionWaiters.reached(after.compactDone)
     }
 

@@ -122,7 +122,7 @@ extension Keyspace {
     public func makeDeltas() throws(KeyspaceError) {
         while let batch: PackingScan.Batch = try packer.nextDeltas() {
             guard !batch.deltas.isEmpty else { continue }
-            try change(loadsPrevious: false) { applier throws(KeyspaceError) in
+            try change { applier throws(KeyspaceError) in
                 try applier.move(batch)
             }
         }
@@ -138,7 +138,7 @@ extension Keyspace {
             return try packer.step(revision: revision) {
                 batch throws(KeyspaceError) in
                 for part in batch.parts {
-                    try change(loadsPrevious: false) { applier throws(KeyspaceError) in
+                    try change { applier throws(KeyspaceError) in
                         try applier.move(part)
                     }
                 }

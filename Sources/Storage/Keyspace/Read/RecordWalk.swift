@@ -19,8 +19,7 @@ import LMDB
     init(_ view: StateView, from start: RecordPosition) throws(KeyspaceError) {
         unsafe records = try RecordCursor(view, from: RecordKey(start))
         self.view = view
-        succession = Succession(
-            after: start.revision - 1, compactRevision: view.state.compactRevision)
+        succession = Succession(from: start, compactRevision: view.state.compactRevision)
     }
 
     mutating func next() throws(KeyspaceError) -> Step? {

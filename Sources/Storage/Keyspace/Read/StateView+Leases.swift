@@ -11,9 +11,22 @@ extension StateView {
         return try LeaseEntry(decoding: bytes, id: id)
     }
 
-    /// In key order.
-    package func keys(ofLease id: Int64) throws(KeyspaceError) -> [Bytes] {
+    /// In key order; about `limit` of them, from the first on.
+    package func keys(ofLease id: Int64, limit: Int = .max) throws(KeyspaceError) -> [Bytes] {
         var keys: [Bytes] = []
+        try visitKeys(ofLease: id) { key in
+            if keys.count >= limit, KeyName.mayPart(keys[keys.count - 1], from: key) {
+                return false
+            }
+            keys.append(key)
+            return true
+        }
+        // Long keys with a common beginning stand in the order of their hashes.
+        return keys.sorted(by: isOrderedBefore)
+    }
+
+    /// In the order of their names, until `visit` answers false.
+    func visitKeys(ofLease id: Int64, _ visit: (Bytes) -> Bool) throws(KeyspaceError) {
         let start = LeaseEntry.key(id)
         try checkNeighbours(of: start, in: .leaseKeys)
         let cursor = unsafe try cursor(tables.leaseKeys)
@@ -25,11 +38,9 @@ extension StateView {
             unsafe try Self.verify(found.key, found.value, in: .leaseKeys)
             guard unsafe LeaseEntry.id(of: found.key) == id else { break }
             let name = unsafe UnsafeRawBufferPointer(rebasing: found.key.dropFirst(8))
-            keys.append(unsafe try key(ofName: name))
+            guard visit(unsafe try key(ofName: name)) else { break }
             unsafe next = try cursor.next(after: found.key)
         }
-        // Long keys with a common beginning stand in the order of their hashes.
-        return keys.sorted(by: isOrderedBefore)
     }
 
     /// By id.

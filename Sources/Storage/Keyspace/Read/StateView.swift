@@ -9,11 +9,17 @@ package import LMDB
     package let transaction: TransactionView
     package let tables: Tables
     package var stored: StoredState
+    /// The writer's, which outlives the view. Readers copy views often, and count no references.
+    private let pulse: Unmanaged<Pulse>?
 
     package var state: Keyspace.State { stored.state }
 
     /// A view for the writer, which knows the state.
-    @unsafe package init(_ transaction: TransactionView, _ tables: Tables, _ stored: StoredState) {
+    @unsafe package init(
+        _ transaction: TransactionView, _ tables: Tables, _ stored: StoredState,
+        pulse: Pulse? = nil
+    ) {
+        unsafe self.pulse = pulse.map { unsafe .passUnretained($0) }
         unsafe self.transaction = transaction
         self.tables = tables
         self.stored = stored
@@ -21,6 +27,7 @@ package import LMDB
 
     /// A view for a reader.
     @unsafe package init(_ transaction: TransactionView, _ tables: Tables) throws(KeyspaceError) {
+        unsafe pulse = nil
         unsafe self.transaction = transaction
         self.tables = tables
         stored = try unsafe StoredState.withName { name throws(KeyspaceError) in
@@ -106,7 +113,9 @@ package import LMDB
     }
 
     package func cursor(_ database: Database) throws(KeyspaceError) -> TableCursor {
-        do { return unsafe TableCursor(cursor: try transaction.cursor(database)) } catch {
+        do {
+            return unsafe TableCursor(cursor: try transaction.cursor(database), pulse: pulse)
+        } catch {
             throw KeyspaceError(error)
         }
     }

@@ -5,9 +5,11 @@ import LMDB
 /// believes the keys of a tree's inner pages, and a damaged one leads it astray.
 @unsafe package struct TableCursor: ~Copyable {
     private let cursor: Cursor
+    private let pulse: Unmanaged<Pulse>?
 
-    init(cursor: consuming Cursor) {
+    init(cursor: consuming Cursor, pulse: Unmanaged<Pulse>?) {
         unsafe self.cursor = cursor
+        unsafe self.pulse = pulse
     }
 
     func first() throws(KeyspaceError) -> Cursor.Entry? {
@@ -19,6 +21,7 @@ import LMDB
     }
 
     func next() throws(KeyspaceError) -> Cursor.Entry? {
+        unsafe pulse?.takeUnretainedValue().step()
         do { return unsafe try cursor.next() } catch { throw KeyspaceError(error) }
     }
 

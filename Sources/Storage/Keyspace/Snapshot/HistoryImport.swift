@@ -40,7 +40,7 @@ public struct HistoryImport {
         guard id != 0, grantedTTLSeconds > 0, leases.insert(id).inserted else {
             throw KeyspaceError(.corrupt, "lease \(id) of \(grantedTTLSeconds) s")
         }
-        try keyspace.change(loadsPrevious: false) { applier throws(KeyspaceError) in
+        try keyspace.change { applier throws(KeyspaceError) in
             let granted = try applier.grant(id, ttlSeconds: grantedTTLSeconds)
             if case .failure(let error) = granted { throw KeyspaceError(.corrupt, error.message) }
             guard remainingTTLSeconds > 0 else { return }
@@ -51,7 +51,7 @@ public struct HistoryImport {
 
     /// Users and roles; any time before the end.
     public func set(_ auth: AuthState) throws(KeyspaceError) {
-        try keyspace.change(loadsPrevious: false) { applier throws(KeyspaceError) in
+        try keyspace.change { applier throws(KeyspaceError) in
             try applier.putBlob(Keyspace.authName, auth.encode())
         }
     }
@@ -86,7 +86,7 @@ public struct HistoryImport {
     ) throws(KeyspaceError) {
         try flush()
         let compacted = wholeFrom
-        try keyspace.change(loadsPrevious: false) { applier throws(KeyspaceError) in
+        try keyspace.change { applier throws(KeyspaceError) in
             applier.stored.state.revision = max(revision, compacted, 1)
             applier.stored.state.appliedIndex = index
             applier.stored.state.appliedTerm = term
@@ -99,9 +99,8 @@ public struct HistoryImport {
     private mutating func flush() throws(KeyspaceError) {
         guard !batch.isEmpty else { return }
         var orphans = 0
-        try keyspace.change(loadsPrevious: false) { applier throws(KeyspaceError) in
+        try keyspace.change { applier throws(KeyspaceError) in
             for change in batch { if try !write(change, applier: &applier) { orphans += 1 } }
-            applier.groups = []
         }
         withoutLease += orphans
         batch = []

@@ -10,7 +10,7 @@ extension Keyspace {
     public func bumpRevision(by count: Int64, markCompacted: Bool) throws(KeyspaceError) {
         precondition(count >= 0)
         guard count > 0 || markCompacted else { return }
-        try change(loadsPrevious: false) { applier throws(KeyspaceError) in
+        try change { applier throws(KeyspaceError) in
             applier.stored.state.revision += count
             _ = try applier.compact(to: applier.stored.state.revision)
         }

@@ -95,7 +95,7 @@ struct SnapshotLoader {
     ) throws(KeyspaceError) {
         let transaction = try lmdb { () throws(LMDBError) in try environment.beginWrite() }
         var applier = unsafe Applier(
-            transaction.changes, tables, stored, loadsPrevious: false, seal: seal)
+            transaction.changes, tables, stored, seal: seal)
         try body(&applier)
         do throws(LMDBError) { try transaction.commit() } catch { throw KeyspaceError(error) }
     }

@@ -11,6 +11,13 @@ struct Succession {
         last = RecordPosition(revision: max(revision, compactRevision, 1), sub: 0)
     }
 
+    /// - Parameter start: the first position that comes, or a revision's beginning.
+    init(from start: RecordPosition, compactRevision: Int64) {
+        self.init(after: start.revision - 1, compactRevision: compactRevision)
+        guard start.sub > 0, start.revision > compactRevision else { return }
+        last = RecordPosition(revision: start.revision, sub: start.sub - 1)
+    }
+
     /// False if there has to be something between the last position and this one.
     mutating func take(_ next: RecordPosition) -> Bool {
         // Of what is compacted some changes are gone.

@@ -1,11 +1,12 @@
 import Basics
 
 /// A watcher that is pulled: it holds a position, not events. `Store.WatchStream` says more.
-public final class KeyspaceWatch: Sendable {
+public final class KeyspaceWatch: WatchStream {
     public typealias Answer = @Sendable (Result<WatchBatch, StoreError>) -> Void
 
     struct Pending {
         var bytesMax: Int
+        var large: (@Sendable (LargeCommit) -> Void)?
         var done: Answer
     }
 
@@ -52,7 +53,14 @@ public final class KeyspaceWatch: Sendable {
         hub.next(self, Pending(bytesMax: bytesMax, done: done))
     }
 
-    /// What `next` would answer at once, if that is events from memory; otherwise nil.
+    /// The same, but a commit whose events are too many to hold goes to `large` instead.
+    public func next(
+        bytesMax: Int, large: @escaping @Sendable (LargeCommit) -> Void, _ done: @escaping Answer
+    ) {
+        hub.next(self, Pending(bytesMax: bytesMax, large: large, done: done))
+    }
+
+    /// What `next` would answer at once, if that is events from memory and no large commit.
     public func eventsAtHand(bytesMax: Int) -> WatchBatch? {
         hub.inner.withLock { $0.eventsAtHand(for: self, bytesMax: bytesMax) }
     }
@@ -69,6 +77,10 @@ public final class KeyspaceWatch: Sendable {
 
     func wants(_ event: Event) -> Bool {
         wants(event.kind, event.keyValue.key)
+    }
+
+    func wants(_ record: Record) -> Bool {
+        wants(record.header.isDelete ? .delete : .put, record.key)
     }
 
     func wants(_ kind: Event.Kind, _ key: Bytes) -> Bool {

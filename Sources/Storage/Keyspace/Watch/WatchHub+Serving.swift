@@ -28,7 +28,9 @@ extension WatchHub.Inner {
                 return answer(watch, .failure(error))
             }
             guard position >= ring.first,
-                let batch = batch(for: watch, from: position, bytesMax: pending.bytesMax)
+                let batch = batch(
+                    for: watch, from: position, bytesMax: pending.bytesMax,
+                    takesPages: pending.large != nil)
             else {
                 behind.append(watch)
                 watch.progress.value.isBehind = true
@@ -54,7 +56,7 @@ extension WatchHub.Inner {
         guard position <= head, position >= max(compactRevision, ring.first), !stopped,
             !isSuspended,
             watch.progress.value.ended == nil, watch.progress.value.pending == nil,
-            let batch = batch(for: watch, from: position, bytesMax: bytesMax)
+            let batch = batch(for: watch, from: position, bytesMax: bytesMax, takesPages: true)
         else { return nil }
         watch.progress.value.position = batch.revision + 1
         guard !batch.events.isEmpty else { return nil }
@@ -73,27 +75,32 @@ extension WatchHub.Inner {
 
     /// As `collect`, but watchers that are alike get the same array.
     private mutating func batch(
-        for watch: KeyspaceWatch, from position: Int64, bytesMax: Int
+        for watch: KeyspaceWatch, from position: Int64, bytesMax: Int, takesPages: Bool
     ) -> WatchBatch? {
         let known = collected.first {
-            $0.position == position && $0.bytesMax == bytesMax && $0.request.isAlike(watch.request)
+            $0.position == position && $0.bytesMax == bytesMax && $0.takesPages == takesPages
+                && $0.request.isAlike(watch.request)
         }
         if let known { return known.batch }
-        guard let batch = collect(watch, from: position, bytesMax: bytesMax) else { return nil }
+        let found: WatchBatch? = collect(
+            watch, from: position, bytesMax: bytesMax, takesPages: takesPages)
+        guard let batch = found else { return nil }
         collected.add(
             WatchHub.Collected(
-                request: watch.request, position: position, bytesMax: bytesMax, batch: batch))
+                request: watch.request, position: position, bytesMax: bytesMax,
+                takesPages: takesPages, batch: batch))
         return batch
     }
 
     /// The watcher's events of the ring, whole groups, up to about `bytesMax` bytes; nil when
-    /// previous values are wanted that the ring does not have.
+    /// previous values are wanted that the ring does not have, or a group is to come in pages.
     private func collect(
-        _ watch: KeyspaceWatch, from position: Int64, bytesMax: Int
+        _ watch: KeyspaceWatch, from position: Int64, bytesMax: Int, takesPages: Bool
     ) -> WatchBatch? {
         var batch = WatchBatch(events: [], revision: head)
         var bytes = 0
         for group in ring.groups(from: position) {
+            let earlier: (events: Int, bytes: Int) = (batch.events.count, bytes)
             for event in group.events
             where event.keyValue.modRevision >= position && watch.wants(event) {
                 var event = event
@@ -104,6 +111,11 @@ extension WatchHub.Inner {
                 }
                 bytes += event.bytes
                 batch.events.append(event)
+                if takesPages, bytes - earlier.bytes > commitBytesMax,
+                    batch.events.count - earlier.events > 1
+                {
+                    return nil
+                }
             }
             if bytes >= bytesMax, bytes > 0 {
                 batch.revision = group.last
@@ -201,14 +213,23 @@ extension WatchHub.Inner {
         }
     }
 
-    private mutating func takeAll() -> [KeyspaceWatch] {
+    /// Takes the waiting watchers that may want a change of these keys out of the lists.
+    mutating func takeWaiting(for keys: KeySpan) -> [KeyspaceWatch] {
+        takeWaiting(in: keys.overlaps)
+    }
+
+    private mutating func takeWaiting(in isAffected: (KeyRange) -> Bool) -> [KeyspaceWatch] {
         // In the order of keys: a dictionary's own order differs from process to process.
-        var all: [KeyspaceWatch] = []
-        for key in waitingForKey.keys.sorted(by: isOrderedBefore) {
-            all += waitingForKey[key]?.take { _ in true } ?? []
+        var taken: [KeyspaceWatch] = []
+        for key in waitingForKey.keys.filter({ isAffected(.key($0)) }).sorted(by: isOrderedBefore) {
+            taken += waitingForKey[key]?.take { _ in true } ?? []
+            waitingForKey[key] = nil
         }
-        waitingForKey = [:]
-        all += waitingForRange.take(in: { _ in true }, { _ in true })
+        return taken + waitingForRange.take(in: isAffected) { _ in true }
+    }
+
+    private mutating func takeAll() -> [KeyspaceWatch] {
+        var all: [KeyspaceWatch] = takeWaiting { _ in true }
         for watch in behind { watch.progress.value.isBehind = false }
         all += behind
         behind = []

@@ -22,6 +22,9 @@ final class WatchHub: Sendable {
             didSet { behindCount.set(behind.count) }
         }
         let behindCount: Gauge
+        /// At most one for each reader of a large commit.
+        var pageReads: [LargeCommit.Read] = []
+        let commitBytesMax: Int
         var threadRuns = false
         var stopped = false
         var isSuspended: Bool = false
@@ -34,6 +37,7 @@ final class WatchHub: Sendable {
         var request: WatchRequest
         var position: Int64
         var bytesMax: Int
+        var takesPages: Bool
         var batch: WatchBatch
     }
 
@@ -64,7 +68,8 @@ final class WatchHub: Sendable {
                 ring: EventRing(
                     bytesMax: options.recentEventBytesMax, from: state.revision + 1),
                 head: state.revision, compactRevision: state.compactRevision,
-                behindCount: options.metrics.watchersBehind, auth: auth))
+                behindCount: options.metrics.watchersBehind,
+                commitBytesMax: options.watchedCommitBytesMax, auth: auth))
     }
 
     /// Whether events should carry previous values from the start.
@@ -135,16 +140,19 @@ final class WatchHub: Sendable {
     }
 
     /// After a commit: what changed, and where the keyspace stands now.
-    func publish(_ groups: [EventGroup], _ state: Keyspace.State) {
+    func publish(_ events: BatchEvents, _ state: Keyspace.State) {
         var answers: [Answer] = []
         inner.withLock { inner in
             inner.compactRevision = state.compactRevision
-            guard let first = groups.first?.first else { return }
-            let ready = inner.takeInterested(groups)
-            if open.withLock({ $0.all > 0 }) {
-                for group in groups { inner.ring.append(group) }
+            guard events.count > 0 else { return }
+            let first: Int64 = events.groups.first?.first ?? inner.head + 1
+            let ready =
+                events.droppedKeys.map { inner.takeWaiting(for: $0) }
+                ?? inner.takeInterested(events.groups)
+            if events.droppedKeys == nil, open.withLock({ $0.all > 0 }) {
+                for group in events.groups { inner.ring.append(group) }
             } else {
-                // Whoever comes later and asks for them reads history.
+                // Whoever asks for them reads history.
                 inner.ring.clear(upTo: state.revision)
             }
             for watch in ready {
@@ -189,7 +197,7 @@ final class WatchHub: Sendable {
     private func finish(_ answer: Answer?) {
         if let answer { answer.done(answer.result) }
         if servesHistoryOnCaller {
-            while let work = takeBehind() { serveHistory(work) }
+            while let turn = inner.withLock({ takeBehind(&$0) }) { serveHistory(turn) }
             return
         }
         let (needsThread, hasWork) = inner.withLock { inner in

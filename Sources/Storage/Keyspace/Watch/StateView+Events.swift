@@ -1,0 +1,148 @@
+import Basics
+import LMDB
+
+/// One turn of a watcher that is behind.
+struct HistoryTurn {
+    /// Records that one turn looks at, so that many watchers that are behind take turns.
+    static let recordsMax: Int = 4096
+
+    enum Found {
+        case batch(WatchBatch)
+        case large(LargeCommit)
+        case failure(StoreError)
+    }
+
+    var watch: KeyspaceWatch
+    var position: Int64
+    var bytesMax: Int
+    /// A commit whose events take more is answered as a `LargeCommit`.
+    var commitBytesMax: Int
+
+    func isFull(bytes: Int, records: Int) -> Bool {
+        bytes > 0 && bytes >= bytesMax || records >= Self.recordsMax
+    }
+}
+
+extension StateView {
+    /// Events of whole commits, up to about `bytesMax` bytes or until enough records were seen.
+    func events(_ turn: HistoryTurn) throws(KeyspaceError) -> HistoryTurn.Found {
+        guard turn.position >= state.compactRevision else {
+            return .failure(.compacted(at: state.compactRevision))
+        }
+        // The index knows the state before a revision only if that is not compacted.
+        if turn.watch.request.range.end == .single, turn.position > state.compactRevision,
+            let batch: WatchBatch = try eventsOfKey(turn)
+        {
+            return .batch(batch)
+        }
+        return try eventsOfRecords(turn)
+    }
+
+    private func eventsOfRecords(_ turn: HistoryTurn) throws(KeyspaceError) -> HistoryTurn.Found {
+        var batch = WatchBatch(events: [], revision: state.revision)
+        var (bytes, seen): (Int, Int) = (0, 0)
+        // The commit that the last record belongs to, and what was found before it.
+        var (start, end): (RecordPosition, Int64) = (.none, turn.position - 1)
+        var earlier: (events: Int, bytes: Int) = (0, 0)
+        var walk = try RecordWalk(self, from: RecordPosition(revision: turn.position, sub: 0))
+        while let step = unsafe try walk.next() {
+            let record: Record = unsafe step.record
+            if record.position.revision > end {
+                if turn.isFull(bytes: bytes, records: seen) {
+                    batch.revision = end
+                    break
+                }
+                (start, end) = (record.position, record.commitEnd)
+                earlier = (batch.events.count, bytes)
+            }
+            seen += 1
+            guard turn.watch.wants(record) else { continue }
+            let event = unsafe try event(step, withPrevious: turn.watch.request.wantsPrevious)
+            bytes += event.bytes
+            batch.events.append(event)
+            guard bytes - earlier.bytes > turn.commitBytesMax,
+                batch.events.count - earlier.events > 1
+            else { continue }
+            guard earlier.events > 0 else {
+                let mark = LargeCommit.Mark(position: start)
+                return .large(LargeCommit(start: mark, revision: end, watch: turn.watch))
+            }
+            batch.events.removeSubrange(earlier.events...)
+            batch.revision = start.revision - 1
+            break
+        }
+        return .batch(batch)
+    }
+
+    /// The same for one key, at the cost of that key's changes. Each change must name the one
+    /// before it. Otherwise the answer is nil, and the records decide.
+    private func eventsOfKey(_ turn: HistoryTurn) throws(KeyspaceError) -> WatchBatch? {
+        let request: WatchRequest = turn.watch.request
+        let key: Bytes = request.range.start
+        var batch = WatchBatch(events: [], revision: state.revision)
+        var (bytes, seen, end): (Int, Int, Int64) = (0, 0, turn.position - 1)
+        var live: RecordPosition = try state(of: key, at: end)?.position ?? .none
+        var passed = RecordPosition(revision: end, sub: .max - 1)
+        while let changes: [IndexEntry] = try changes(of: key, behind: passed) {
+            for change in changes {
+                if change.revision > end, turn.isFull(bytes: bytes, records: seen) {
+                    batch.revision = end
+                    return batch
+                }
+                let isWanted: Bool = turn.watch.wants(change.isDelete ? .delete : .put, key)
+                guard let record = try record(at: change.position, withValue: isWanted),
+                    record.header.previous == live, record.key == key
+                else { return nil }
+                (passed, end, seen) = (change.position, record.commitEnd, seen + 1)
+                live = change.isDelete ? .none : change.position
+                guard isWanted else { continue }
+                let event: Event = try event(record, withPrevious: request.wantsPrevious)
+                bytes += event.bytes
+                batch.events.append(event)
+            }
+        }
+        return try (current(key)?.position ?? .none) == live ? batch : nil
+    }
+
+    /// The event of the record that a walk has come to.
+    func event(_ step: RecordWalk.Step, withPrevious: Bool) throws(KeyspaceError) -> Event {
+        var record: Record = unsafe step.record
+        if !record.header.isDelete {
+            let key = RecordKey(record.position, isDelta: record.header.isDelta)
+            record = unsafe try step.firstChunk.withPlain { chunk throws(KeyspaceError) in
+                unsafe try decode(chunk, key, withValue: true)
+            }
+        }
+        return try event(record, withPrevious: withPrevious)
+    }
+
+    /// What a transaction found that changes a key more than once: for all of its events that is
+    /// the previous value.
+    func value(of key: Bytes, before revision: Int64) throws(KeyspaceError) -> KeyValue? {
+        guard let entry = try state(of: key, at: revision - 1) else { return nil }
+        return try keyValue(IndexedKey(key: key, entry: entry))
+    }
+
+    /// The event of a record. The previous value is left out when the revision before is
+    /// compacted, as in etcd.
+    func event(_ record: Record, withPrevious: Bool) throws(KeyspaceError) -> Event {
+        var previous: KeyValue?
+        if withPrevious, record.position.revision > state.compactRevision {
+            let last = record.header.previous
+            if last.revision == record.position.revision || last == .none && record.position.sub > 0
+            {
+                previous = try value(of: record.key, before: record.position.revision)
+            } else if last != .none {
+                previous = try self.record(at: last)?.keyValue
+            }
+        }
+        guard record.header.isDelete else {
+            if record.header.createRevision == record.position.revision { previous = nil }
+            return Event(kind: .put, keyValue: record.keyValue, previous: previous)
+        }
+        let keyValue = KeyValue(
+            key: record.key, value: [], createRevision: 0,
+            modRevision: record.position.revision, version: 0)
+        return Event(kind: .delete, keyValue: keyValue, previous: previous)
+    }
+}

@@ -1,0 +1,153 @@
+import Basics
+import Keyspace
+import Testing
+
+/// The ways that bound a change's cost give what the plain ways give.
+@Suite struct LargeChangeTests {
+    /// A keyspace after random commands, with the keys that they have changed.
+    private func filled(seed: Int, _ adjust: (inout Keyspace.Options) -> Void = { _ in }) throws
+        -> (Fixture, Set<Bytes>)
+    {
+        let fixture = try Fixture(adjust)
+        var operations = RandomOperations(random: SeededRandom(seed: UInt64(seed)))
+        var model = Model()
+        for step in 0..<150 {
+            let command = operations.command(model)
+            switch command {
+            case .transaction(let request): _ = model.apply(request)
+            case .commit(let request): _ = model.apply(request)
+            case .compact where step > 60: continue
+            case .compact(let revision): _ = model.compact(revision)
+            case .leaseGrant(let id, let ttl): _ = model.grant(id, ttl)
+            case .leaseRevoke(let id): _ = model.revoke(id)
+            default: break
+            }
+            try fixture.apply(command)
+        }
+        return (fixture, Set(model.changes.map(\.event.keyValue.key)))
+    }
+
+    /// All events up to now, and how many commits came in pages.
+    private func events(
+        _ keyspace: Keyspace, _ request: WatchRequest, bytesMax: Int, takesPages: Bool = false
+    ) throws -> (events: [Event], large: Int) {
+        let watch = keyspace.watch(request)
+        defer { watch.cancel() }
+        var (events, large) = ([Event](), 0)
+        while true {
+            let commit = Locked<LargeCommit?>(nil)
+            let batch = Locked<Result<WatchBatch, StoreError>?>(nil)
+            let done: KeyspaceWatch.Answer = { result in batch.withLock { $0 = result } }
+            if takesPages {
+                watch.next(bytesMax: bytesMax, large: { one in commit.withLock { $0 = one } }, done)
+            } else {
+                watch.next(bytesMax: bytesMax, done)
+            }
+            if let commit = commit.withLock({ $0 }) {
+                large += 1
+                events += try pages(of: commit, bytesMax: bytesMax)
+            } else if let batch = batch.withLock({ $0 }) {
+                events += try batch.get().events
+            } else {
+                return (events, large)
+            }
+        }
+    }
+
+    private func pages(of commit: LargeCommit, bytesMax: Int) throws -> [Event] {
+        var (events, mark) = ([Event](), Optional(commit.start))
+        while let start = mark {
+            let answer = Locked<Result<LargeCommit.Page, StoreError>?>(nil)
+            commit.page(at: start, bytesMax: bytesMax) { page in answer.withLock { $0 = page } }
+            let page = try #require(answer.withLock { $0 }).get()
+            #expect(!page.events.isEmpty)
+            events += page.events
+            mark = page.next
+        }
+        return events
+    }
+
+    @Test(arguments: 0..<8)
+    func `Deleting in pages gives the same state`(seed: Int) throws {
+        let (plain, _) = try filled(seed: seed) { $0.deletedKeysPerPage = .max }
+        let (paged, _) = try filled(seed: seed) { $0.deletedKeysPerPage = 1 + seed % 2 }
+        #expect(paged.keyspace.hash == plain.keyspace.hash)
+    }
+
+    @Test(arguments: [false, true])
+    func `Long keys with one beginning are deleted in their order`(isByLease: Bool) throws {
+        let fixture = try Fixture { $0.deletedKeysPerPage = 2 }
+        try fixture.apply(.leaseGrant(id: 1, ttlSeconds: 9))
+        let keys = ["a", "b", "c"].flatMap { letter in
+            (10..<17).map { String(repeating: letter, count: letter == "b" ? 9 : 500) + "\($0)" }
+        }
+        for key in keys { try fixture.put(key, "", lease: 1) }
+        let all = TransactionRequest(success: [.deleteRange(DeleteRangeRequest(.all))])
+        try fixture.apply(isByLease ? .leaseRevoke(id: 1) : .transaction(all))
+        let request = WatchRequest(.all, startRevision: fixture.keyspace.revision)
+        let deleted = try events(fixture.keyspace, request, bytesMax: 1).events
+        #expect(deleted.map { string($0.keyValue.key) } == keys)
+    }
+
+    @Test(arguments: 0..<8)
+    func `The history of one key is that of a range around it`(seed: Int) throws {
+        let (fixture, keys) = try filled(seed: seed) { if seed % 2 == 1 { $0.packing = .eager } }
+        try fixture.keyspace.packStep()
+        var random = SeededRandom(seed: UInt64(seed))
+        let first = max(1, fixture.keyspace.compactRevision)
+        var count = 0
+        for key in keys.sorted(by: isOrderedBefore) {
+            let later = first + Int64(random.below(Int(fixture.keyspace.revision - first) + 1))
+            for start in [first, first + 1, later] {
+                var request = WatchRequest(
+                    .key(key), startRevision: start, wantsPrevious: true,
+                    excludesPuts: random.chance(1, in: 4))
+                let indexed = try events(fixture.keyspace, request, bytesMax: random.below(900))
+                request.range.end = .before(key + [0])
+                #expect(try indexed.events == events(fixture.keyspace, request, bytesMax: 1).events)
+                count += indexed.events.count
+            }
+        }
+        #expect(count > 50)
+    }
+
+    @Test func `The changes of other keys do not divide the history of one key`() throws {
+        let fixture = try Fixture()
+        try fixture.put("a", "1")
+        try fixture.transaction(TransactionRequest(success: (0..<5000).map { .put("b\($0)", "") }))
+        try fixture.delete("a")
+        try fixture.put("a", "2")
+        let listener = Listener(fixture.keyspace.watch(WatchRequest(.key("a"), startRevision: 1)))
+        listener.pull()
+        #expect(listener.text == "+a@2 -a@4 +a@5 |5")
+    }
+
+    @Test(arguments: 0..<8)
+    func `Commits in pages have the events of whole ones`(seed: Int) throws {
+        let (fixture, _) = try filled(seed: seed) { $0.watchedCommitBytesMax = 300 }
+        let request = WatchRequest(
+            .all, startRevision: max(1, fixture.keyspace.compactRevision), wantsPrevious: true,
+            excludesPuts: seed == 0)
+        let whole = try events(fixture.keyspace, request, bytesMax: 1 << 20)
+        let paged = try events(fixture.keyspace, request, bytesMax: seed * 400, takesPages: true)
+        #expect(paged.events == whole.events)
+        #expect(paged.large > 0)
+    }
+
+    @Test func `Waiting watchers get the events that were too many to keep`() throws {
+        let fixture = try Fixture { $0.recentEventBytesMax = 500 }
+        for key in ["b", "c", "d", "e"] { try fixture.put(key, key) }
+        let ranges: [KeyRange] = [.key("a"), .key("b"), .prefix("e"), .prefix("f"), .all]
+        let listeners = ranges.map {
+            Listener(fixture.keyspace.watch(WatchRequest($0, wantsPrevious: true)))
+        }
+        for listener in listeners { listener.pull() }
+        try fixture.transaction(
+            TransactionRequest(success: [.deleteRange(DeleteRangeRequest(.all))]))
+        try fixture.put("a", "")
+        #expect(
+            listeners.map(\.text) == [
+                "+a@7 |7", "-b(b)@6 |6", "-e(e)@6 |6", "", "-b(b)@6 -c(c)@6 -d(d)@6 -e(e)@6 |6",
+            ])
+    }
+}
