@@ -474,7 +474,9 @@ let unitTests: [Target] = [
     tests("Diagnosis", "Diagnosis"),
     tests("Disks", "TestSupport"),
     tests("Documents", "Documents"),
-    tests("EtcdAPI", "EtcdAPI PKI RemoteStore TestSupport Crypto CryptoExtras NIOCore NIOPosix"),
+    tests(
+        "EtcdAPI",
+        "EtcdAPI PKI RemoteStore TestSupport Crypto CryptoExtras NIOCore NIOEmbedded NIOPosix"),
     tests("EtcdMember", "EtcdMember"),
     tests("EtcdMessages", "EtcdMessages Keyspace"),
     tests("ExtremeValues", "AgentCore Controllers Scheduler TestSupport", in: "Plugins"),

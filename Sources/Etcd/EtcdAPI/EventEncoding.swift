@@ -8,13 +8,18 @@ package import Store
 package final class EventEncoding: @unchecked Sendable {
     // Sendable because one event loop uses it.
 
-    /// More is not kept: the next event may be long in coming.
+    /// More is kept for a second only: the next event may be long in coming.
     private static let keptBytesMax = 64 * 1024
 
     private var recent = RecentFew<(events: [Event], bytes: ByteBuffer)>()
     private let owner: OwningThread = OwningThread()
 
-    package init() {}
+    private let loop: any EventLoop
+    private var isReleaseScheduled: Bool = false
+
+    package init(on loop: any EventLoop) {
+        self.loop = loop
+    }
 
     package func bytes(_ events: [Event]) -> ByteBuffer {
         owner.assertCurrent()
@@ -22,7 +27,13 @@ package final class EventEncoding: @unchecked Sendable {
             return known.bytes
         }
         let bytes = ByteBuffer(bytes: Event.watchResponseBytes(events))
-        if bytes.readableBytes <= Self.keptBytesMax { recent.add((events, bytes)) }
+        recent.add((events, bytes))
+        if bytes.readableBytes > Self.keptBytesMax, !exchange(&isReleaseScheduled, with: true) {
+            loop.scheduleTask(in: .seconds(1)) {
+                self.recent.removeAll()
+                self.isReleaseScheduled = false
+            }
+        }
         return bytes
     }
 }
@@ -34,7 +45,7 @@ final class EventEncodings: Sendable {
     func of(_ loop: any EventLoop) -> EventEncoding {
         encodings.withLock { encodings in
             if let encoding = encodings[ObjectIdentifier(loop)] { return encoding }
-            let encoding = EventEncoding()
+            let encoding = EventEncoding(on: loop)
             encodings[ObjectIdentifier(loop)] = encoding
             return encoding
         }

@@ -17,6 +17,8 @@ final class WatchConnection: GRPCMessageReceiver, @unchecked Sendable {
         let id: Int64
         let request: WatchCreateRequest
         let watch: any WatchStream
+        /// The same, if it reads this member's keyspace directly.
+        let own: KeyspaceWatch?
         /// The client has everything up to here: by where the watcher begins, and by its events.
         /// Who is told of less goes back to it.
         var told: Int64 { didSet { owner.assertCurrent() } }
@@ -37,6 +39,7 @@ final class WatchConnection: GRPCMessageReceiver, @unchecked Sendable {
             self.id = id
             self.request = request
             self.watch = watch
+            own = watch as? KeyspaceWatch
             self.memory = memory
             told = request.watch.startRevision - 1
         }
@@ -68,6 +71,7 @@ final class WatchConnection: GRPCMessageReceiver, @unchecked Sendable {
     private let context: GRPCContext
     private let headers: HeaderSource
     private let stream: GRPCServerStream
+    private let outbox: WatchOutbox
     private let encoding: EventEncoding
     private let messageBytesMax: Int
     private let progressInterval: TimeAmount
@@ -98,13 +102,14 @@ final class WatchConnection: GRPCMessageReceiver, @unchecked Sendable {
         self.context = context
         self.headers = headers
         self.stream = stream
+        outbox = WatchOutbox(stream)
     }
 
     func receive(_ message: Bytes) {
         assertOwner(stream.eventLoop.inEventLoop)
         guard !isOver else { return }
         // Each has an answer, which a client that takes none would pile up.
-        unreadAnswers = stream.isDrained && turns.isEmpty ? 0 : unreadAnswers + 1
+        unreadAnswers = outbox.isDrained && turns.isEmpty ? 0 : unreadAnswers + 1
         guard unreadAnswers <= Self.unreadAnswersMax else { return end(.tooManyRequests) }
         do throws(DecodingFailure) {
             switch try WatchStreamRequest(protobuf: message) {
@@ -157,6 +162,7 @@ final class WatchConnection: GRPCMessageReceiver, @unchecked Sendable {
     private func stop() {
         assertOwner(stream.eventLoop.inEventLoop)
         isOver = true
+        outbox.close()
         timer?.cancel()
         laterQuestion?.cancel()
         for id in watchers.keys.sorted() { watchers[id]?.watch.cancel() }
@@ -230,7 +236,7 @@ final class WatchConnection: GRPCMessageReceiver, @unchecked Sendable {
         watchers[watcher.id] = watcher
         var response = WatchStreamResponse(header: header, watchID: watcher.id)
         response.created = true
-        stream.send(response.protobufBytes)
+        outbox.send(response.protobufBytes)
         // Its events may be older than what the others say to an open question.
         if progress != nil { waitFor(watcher) }
         if watcher.request.wantsProgress { startTimer() }
@@ -252,7 +258,7 @@ final class WatchConnection: GRPCMessageReceiver, @unchecked Sendable {
         response.created = true
         response.canceled = true
         response.cancelReason = reason
-        stream.send(response.protobufBytes)
+        outbox.send(response.protobufBytes)
     }
 
     private func cancel(_ watchID: Int64) {
@@ -260,7 +266,7 @@ final class WatchConnection: GRPCMessageReceiver, @unchecked Sendable {
         watcher.watch.cancel()
         var response = WatchStreamResponse(header: headers.header(), watchID: watchID)
         response.canceled = true
-        stream.send(response.protobufBytes)
+        outbox.send(response.protobufBytes)
         answered(watcher, nil)
     }
 
@@ -268,7 +274,7 @@ final class WatchConnection: GRPCMessageReceiver, @unchecked Sendable {
 
     private func pull(_ watcher: Watcher) {
         guard !watcher.isPulling, !isOver else { return }
-        guard stream.isDrained else { return block(watcher) }
+        guard outbox.isDrained else { return block(watcher) }
         advance(watcher)
     }
 
@@ -286,8 +292,15 @@ final class WatchConnection: GRPCMessageReceiver, @unchecked Sendable {
         }
         watcher.isPulling = true
         let bytesMax = max(Self.batchBytesMin, Self.batchBytesMax / max(1, watchers.count))
-        watcher.watch.next(bytesMax: bytesMax) { result in
+        let done: KeyspaceWatch.Answer = { result in
             self.stream.later { self.deliver(watcher, result) }
+        }
+        if let own: KeyspaceWatch = watcher.own {
+            own.next(
+                bytesMax: bytesMax,
+                large: { commit in self.stream.later { self.deliver(watcher, commit) } }, done)
+        } else {
+            watcher.watch.next(bytesMax: bytesMax, done)
         }
         return false
     }
@@ -304,7 +317,7 @@ final class WatchConnection: GRPCMessageReceiver, @unchecked Sendable {
         guard !isTurnAsked, !blocked.isEmpty else { return }
         isTurnAsked = true
         // Not within the flush that calls back, which would go on as long as the client reads.
-        stream.whenWritable { self.stream.later { self.takeBlocked() } }
+        outbox.whenWritable { self.stream.later { self.takeBlocked() } }
     }
 
     /// Lets the watchers that have waited longest send as much as all of them might have asked for.
@@ -312,7 +325,7 @@ final class WatchConnection: GRPCMessageReceiver, @unchecked Sendable {
         assertOwner(stream.eventLoop.inEventLoop)
         var shares = blocked.count * Self.batchBytesMin
         let before = stream.bufferedBytes
-        var left = stream.isDrained ? blocked.count : 0
+        var left = outbox.isDrained ? blocked.count : 0
         while left > 0, let watcher = blocked.popFirst() {
             left -= 1
             watcher.isBlocked = false
@@ -350,42 +363,46 @@ final class WatchConnection: GRPCMessageReceiver, @unchecked Sendable {
             } else {
                 response.cancelReason = error.message
             }
-            stream.send(response.protobufBytes)
+            outbox.send(response.protobufBytes)
             answered(watcher, nil)
         }
     }
 
-    private func send(_ batch: WatchBatch, _ watcher: Watcher) {
-        watcher.hasSpoken = true
-        watcher.told = max(watcher.told, batch.revision)
-        // Events may be all that it has to say to an open question; there may be more of them.
-        if watcher.isAwaited { watcher.watch.requestProgress() }
-        var response = WatchStreamResponse(
-            header: headers.header(revision: batch.revision), watchID: watcher.id)
-        var events = batch.events
-        while watcher.request.allowsFragments {
-            let count = fragment(events[...])
-            guard count < events.count else { break }
-            response.isFragment = true
-            stream.send(
-                response.protobufBytes, sharing: encoding.bytes(Array(events.prefix(count))))
-            events.removeFirst(count)
-        }
-        response.isFragment = false
-        stream.send(response.protobufBytes, sharing: encoding.bytes(events))
+    private func deliver(_ watcher: Watcher, _ commit: LargeCommit) {
+        assertOwner(stream.eventLoop.inEventLoop)
+        watcher.isPulling = false
+        guard !isOver, watchers[watcher.id] === watcher else { return }
+        let sender = LargeCommitSender(
+            commit, as: tell(watcher, upTo: commit.revision),
+            messageBytesMax: watcher.request.allowsFragments ? messageBytesMax : .max, on: stream)
+        outbox.send(sender, onFailure: end)
+        pull(watcher)
     }
 
-    /// How many of these events fit into one message that is no larger than etcd's.
-    private func fragment(_ events: ArraySlice<Event>) -> Int {
-        // Numbers and lengths take less, in the message as in each key with its value.
-        let rest = 64
-        var bytes = rest
-        for (count, event) in events.enumerated() {
-            bytes += event.keyValue.key.count + event.keyValue.value.count + rest
-            bytes += event.previous.map { $0.key.count + $0.value.count + rest } ?? 0
-            if bytes > messageBytesMax, count > 0 { return count }
+    private func send(_ batch: WatchBatch, _ watcher: Watcher) {
+        var response: WatchStreamResponse = tell(watcher, upTo: batch.revision)
+        var events = batch.events
+        if watcher.request.allowsFragments {
+            var fragments = WatchFragments(messageBytesMax: messageBytesMax)
+            fragments.add(events)
+            response.isFragment = true
+            for size in fragments.sizes.dropLast() {
+                let some = Array(events.prefix(size.events))
+                outbox.send(response.protobufBytes, events: encoding.bytes(some))
+                events.removeFirst(size.events)
+            }
+            response.isFragment = false
         }
-        return events.count
+        outbox.send(response.protobufBytes, events: encoding.bytes(events))
+    }
+
+    /// Notes that the watcher gets events up to a revision, and returns the response for them.
+    private func tell(_ watcher: Watcher, upTo revision: Int64) -> WatchStreamResponse {
+        watcher.hasSpoken = true
+        watcher.told = max(watcher.told, revision)
+        // Events may be all that it has to say to an open question; there may be more of them.
+        if watcher.isAwaited { watcher.watch.requestProgress() }
+        return WatchStreamResponse(header: headers.header(revision: revision), watchID: watcher.id)
     }
 
     // MARK: Progress
@@ -453,7 +470,7 @@ final class WatchConnection: GRPCMessageReceiver, @unchecked Sendable {
     /// Without an id it is of all watchers.
     private func sendProgress(_ header: ResponseHeader, watchID: Int64 = -1) {
         guard !isOver else { return }
-        stream.send(WatchStreamResponse(header: header, watchID: watchID).protobufBytes)
+        outbox.send(WatchStreamResponse(header: header, watchID: watchID).protobufBytes)
     }
 
     /// Tells quiet watchers that asked for it how far they are, now and then.

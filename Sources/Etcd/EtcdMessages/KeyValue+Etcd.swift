@@ -107,9 +107,12 @@ extension Event {
             + (previous?.elementBytes ?? 0)
     }
 
+    /// What the event takes of `watchResponseBytes`.
+    public var elementBytes: Int { ProtobufWriter.elementBytes(messageBytes) }
+
     /// `events` as they stand in a `WatchResponse`, behind its other fields.
     public static func watchResponseBytes(_ events: [Event]) -> Bytes {
-        let measure = events.reduce(0) { $0 + ProtobufWriter.elementBytes($1.messageBytes) }
+        let measure = events.reduce(0) { $0 + $1.elementBytes }
         return Bytes.written(measure: measure) { writer in
             for event in events {
                 writer.beginElement(11, count: event.messageBytes)

@@ -69,6 +69,18 @@ public final class GRPCServerStream: @unchecked Sendable {
         if isShared { stream.send(body) }
     }
 
+    /// Begins a message whose other bytes follow with `send(part:)`. Nothing else may be sent
+    /// before it is whole.
+    package func begin(messageBytes: UInt32, _ head: Bytes) {
+        var buffer: ByteBuffer = ByteBufferAllocator().buffer(capacity: 5 + head.count)
+        buffer.writeGRPCPrefix(messageBytes)
+        buffer.writeBytes(head)
+        meter.sent(messageBytes: Int(messageBytes))
+        stream.send(buffer)
+    }
+
+    package func send(part: Bytes) { stream.send(ByteBuffer(bytes: part)) }
+
     /// Runs `work` on the event loop, never before this returns; many calls cost one wake-up.
     package func later(_ work: @escaping @Sendable () -> Void) {
         if let queue = stream.workQueue { queue.run(work) } else { eventLoop.execute(work) }

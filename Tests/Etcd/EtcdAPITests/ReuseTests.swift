@@ -3,6 +3,7 @@ import EtcdAPI
 import HTTP
 import Keyspace
 import NIOCore
+import NIOEmbedded
 import TestSupport
 import Testing
 
@@ -11,9 +12,31 @@ import Testing
 struct ReuseTests {
     private let users = [bytes("a"), bytes("b")]
 
+    @Test func `Watchers that are alike share the bytes of a large event`() {
+        let loop = EmbeddedEventLoop()
+        let encoding = EventEncoding(on: loop)
+        let value = Bytes(repeating: 1, count: 1_000_000)
+        let stored = KeyValue(key: [1], value: value, createRevision: 1, modRevision: 1, version: 1)
+        let events = [Event(kind: .put, keyValue: stored)]
+        func isShared(_ bytes: ByteBuffer) -> Bool {
+            unsafe bytes.withUnsafeReadableBytes { one in
+                unsafe encoding.bytes(events).withUnsafeReadableBytes {
+                    unsafe $0.baseAddress == one.baseAddress
+                }
+            }
+        }
+        let first = encoding.bytes(events)
+        #expect(isShared(first))
+        loop.advanceTime(by: .seconds(1))
+        #expect(!isShared(first))
+        loop.advanceTime(by: .seconds(1))
+    }
+
     @Test func `Encoded watch events`() {
         var random = SeededRandom(seed: 1)
-        let used = EventEncoding()
+        let loop = EmbeddedEventLoop()
+        defer { loop.advanceTime(by: .seconds(1)) }
+        let used = EventEncoding(on: loop)
         let stored = KeyValue(key: [1], value: [], createRevision: 1, modRevision: 1, version: 1)
         let event = Event(kind: .put, keyValue: stored)
         var batches = [[event], [event], [event, event], []]
@@ -24,7 +47,8 @@ struct ReuseTests {
                 let size = random.chance(1, in: 2) ? 3 : 65_500 + random.below(40)
                 batches[index][0].keyValue.value = Bytes(repeating: UInt8(step % 256), count: size)
             }
-            let isEqual = used.bytes(batches[index]) == EventEncoding().bytes(batches[index])
+            let fresh = EventEncoding(on: loop).bytes(batches[index])
+            let isEqual = used.bytes(batches[index]) == fresh
             #expect(isEqual, "step \(step)")
         }
     }

@@ -139,6 +139,69 @@ struct StalledWatchTests {
         return buffer
     }
 
+    /// A stream with two watchers from revision 3 on, which deletes 20,000 keys, and one question.
+    private func watchLargeDeletion(_ store: KeyspaceStore) async throws -> (Stream, AnyObject) {
+        let puts = (0..<20_000).map {
+            Operation.put(PutRequest(key: bytes("w\(10_000 + $0)"), value: [1]))
+        }
+        let deletion = Operation.deleteRange(DeleteRangeRequest(.all))
+        for operations in [puts, [deletion]] {
+            _ = try await store.transaction(TransactionRequest(success: operations))
+        }
+        let (handler, stream) = (EtcdAPI.handler(store: store), Stream())
+        let head = HTTPRequestHead(
+            method: "POST", path: "/etcdserverpb.Watch/Watch",
+            headers: ["content-type": "application/grpc"])
+        let watch = WatchRequest(.prefix(bytes("w")), startRevision: 3, wantsPrevious: true)
+        let (create, question) = (framed(.create(WatchCreateRequest(watch))), framed(.progress))
+        let receiver = try await stream.eventLoop.submit {
+            let receiver = Held(handler.handle(head, stream))
+            for request in [create, create, question] { receiver.value.receive(request) }
+            return receiver
+        }.get()
+        while stream.bufferedBytes <= HTTPLimits.streamLowWaterBytes {
+            try await Task.sleep(for: .milliseconds(1))
+        }
+        return (stream, receiver.value as AnyObject)
+    }
+
+    @Test func `A large revision is one message, of which a stream holds little`() async throws {
+        let store = try KeyspaceStore()
+        defer { store.close() }
+        let (stream, receiver) = try await watchLargeDeletion(store)
+        defer { withExtendedLifetime(receiver) {} }
+        var responses: [WatchStreamResponse] = []
+        while responses.last?.watchID != -1 {
+            stream.takeAll()
+            try await Task.sleep(for: .milliseconds(1))
+            responses += try stream.responses()
+        }
+        #expect(stream.most <= HTTPLimits.streamLowWaterBytes + 64 * 1024)
+        #expect(responses.map(\.events.count) == [0, 0, 20_000, 20_000, 0])
+        #expect(responses.last?.header.revision == 3)
+        let keys = (0..<20_000).map { bytes("w\(10_000 + $0)") }
+        let isRight = responses[2...3].allSatisfy { $0.events.map(\.previous?.key) == keys }
+        #expect(isRight)
+    }
+
+    /// A compaction to its own revision takes the previous values, and so changes its length.
+    @Test(arguments: [3, 4] as [Int64])
+    func `A compaction that overtakes a large revision ends the stream`(to revision: Int64)
+        async throws
+    {
+        let store = try KeyspaceStore()
+        defer { store.close() }
+        let (stream, receiver) = try await watchLargeDeletion(store)
+        defer { withExtendedLifetime(receiver) {} }
+        try await put(store, 0, valueBytes: 1)
+        _ = try await store.compact(to: revision)
+        while !stream.hasEnded {
+            stream.takeAll()
+            try await Task.sleep(for: .milliseconds(1))
+        }
+        #expect(try stream.responses().map(\.created) == [true, true])
+    }
+
     /// A large event on its way is no reason to refuse what the client asks meanwhile; answers
     /// without end, which it does not take, are.
     @Test func `Who takes nothing may ask for much, and not for everything`() async throws {
