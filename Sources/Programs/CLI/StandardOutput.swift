@@ -11,6 +11,8 @@ enum StandardOutput {
 
     /// Writes at once, and remembers a failure.
     static func write(_ bytes: Bytes) {
+        // In a pipe, what `print` has buffered would otherwise come later.
+        if fflush(nil) != 0, case let code = errno { return failure.withLock { $0 = code } }
         var rest: ArraySlice<UInt8> = bytes[...]
         while !rest.isEmpty {
             let count: Int = unsafe rest.withUnsafeBytes {

@@ -56,7 +56,7 @@ package struct ArchiveIndex {
         }
         if let extraName, groups[extraName] == nil { groups[extraName] = entries }
         guard !groups.isEmpty else {
-            throw HostError("the archive names no image; give one with --tag or --name")
+            throw HostError("the archive names no image; give one with --tag")
         }
         if groups.keys.contains(where: { $0.description == BuiltInImages.sandbox }) {
             throw HostError(
