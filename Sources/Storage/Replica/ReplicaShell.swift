@@ -51,6 +51,8 @@ final class ReplicaShell: ReplicaEnvironment {
 
     func send(_ messages: [Message]) { transport.send(messages) }
 
+    func sendAtOnce(_ messages: [Message]) { transport.send(messages, isUrgent: true) }
+
     func send(_ requests: [PeerRequest], to peer: UInt64) -> Bool {
         transport.send(requests, to: peer)
     }

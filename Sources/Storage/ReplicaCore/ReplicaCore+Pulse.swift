@@ -12,7 +12,7 @@ extension ReplicaCore {
         let body: Message.Body =
             leads ? .heartbeat(commit: 0, read: 0) : .heartbeatResponse(read: 0)
         let receivers: [UInt64] = leads ? raft.progress.map(\.id) : [raft.leader]
-        environment.send(
+        environment.sendAtOnce(
             receivers.map { Message(from: memberID, to: $0, term: raft.term, body: body) })
     }
 }

@@ -28,6 +28,8 @@ public protocol ReplicaEnvironment: AnyObject, Sendable {
 
     /// Messages may get lost, come twice or late, and overtake one another.
     func send(_ messages: [Message])
+    /// The same, but they leave before this round ends, whichever thread runs it.
+    func sendAtOnce(_ messages: [Message])
     /// False if the requests were certainly not sent.
     func send(_ requests: [PeerRequest], to peer: UInt64) -> Bool
     func send(_ answers: [PeerAnswer], to peer: UInt64)
@@ -114,6 +116,7 @@ public protocol ReplicaEnvironment: AnyObject, Sendable {
 }
 
 extension ReplicaEnvironment {
+    public func sendAtOnce(_ messages: [Message]) { send(messages) }
     public func archivedIndex() -> UInt64 { .max }
     public func store(_ version: ClusterVersion) throws(ReplicaFailure) {}
     public func diskSpace() -> DiskSpace? { nil }

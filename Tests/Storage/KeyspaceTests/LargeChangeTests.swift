@@ -134,6 +134,21 @@ import Testing
         #expect(paged.large > 0)
     }
 
+    @Test func `A watcher beside a dropped commit misses nothing when that is compacted`() throws {
+        let fixture = try Fixture { $0.recentEventBytesMax = 500 }
+        for key in ["a1", "a2", "a3"] { try fixture.put(key, key) }
+        let listener = Listener(fixture.keyspace.watch(WatchRequest(.prefix("m"))))
+        listener.pull()
+        let commands: [Command] = [
+            .transaction(TransactionRequest(success: [.deleteRange(DeleteRangeRequest(.all))])),
+            .transaction(TransactionRequest(success: [.put("z", "")])), .compact(6),
+        ]
+        _ = try fixture.keyspace.apply(
+            zip(4..., commands).map { AppliedEntry(index: $0, term: 1, command: $1) })
+        try fixture.put("m", "")
+        #expect(listener.text == "+m@7 |7")
+    }
+
     @Test func `Waiting watchers get the events that were too many to keep`() throws {
         let fixture = try Fixture { $0.recentEventBytesMax = 500 }
         for key in ["b", "c", "d", "e"] { try fixture.put(key, key) }

@@ -107,7 +107,7 @@ extension Keyspace {
         if applier.largestUpdateBytes >= options.packing.deltas.valueBytesMin {
             packer.noteLargeUpdate(at: after.state.revision)
         }
-        hub.publish(applier.events, after.state)
+        hub.publish(applier.events.groups, after.state)
         compactionWaiters.reached(after.compactDone)
     }
 

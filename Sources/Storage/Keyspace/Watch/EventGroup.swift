@@ -8,6 +8,8 @@ struct EventGroup: Sendable {
     /// In revision order. `previous` is set only if `hasPrevious`.
     var events: [Event]
     var hasPrevious: Bool
+    /// Set if the events were too many to keep. Watchers of these keys read history.
+    var droppedKeys: KeySpan?
     /// About the memory that the events take.
     let bytes: Int
 
@@ -16,7 +18,8 @@ struct EventGroup: Sendable {
         self.last = last
         self.events = events
         self.hasPrevious = hasPrevious
-        bytes = events.reduce(0) { $0 + $1.bytes }
+        // A group without events holds two keys.
+        bytes = events.isEmpty ? 2 * Limits.keyBytesMax : events.reduce(0) { $0 + $1.bytes }
     }
 }
 

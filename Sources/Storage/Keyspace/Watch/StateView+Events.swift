@@ -17,6 +17,13 @@ struct HistoryTurn {
     var bytesMax: Int
     /// A commit whose events take more is answered as a `LargeCommit`.
     var commitBytesMax: Int
+    /// Further watchers that get the same answer.
+    var others: [KeyspaceWatch] = []
+
+    func isAlike(_ other: HistoryTurn) -> Bool {
+        position == other.position && bytesMax == other.bytesMax
+            && commitBytesMax == other.commitBytesMax && watch.request.isAlike(other.watch.request)
+    }
 
     func isFull(bytes: Int, records: Int) -> Bool {
         bytes > 0 && bytes >= bytesMax || records >= Self.recordsMax

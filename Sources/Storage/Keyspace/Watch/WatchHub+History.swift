@@ -5,7 +5,7 @@ extension WatchHub {
     func runHistory() {
         while true {
             let work = inner.wait { inner -> (HistoryTurn?, LargeCommit.Read?)? in
-                let (turn, read) = (takeBehind(&inner), inner.takePageRead())
+                let (turn, read) = (inner.takeBehind(), inner.takePageRead())
                 return turn == nil && read == nil && !inner.stopped ? nil : (turn, read)
             }
             if work.0 == nil, work.1 == nil { return }
@@ -14,20 +14,7 @@ extension WatchHub {
         }
     }
 
-    func takeBehind(_ inner: inout Inner) -> HistoryTurn? {
-        guard !inner.stopped, !inner.behind.isEmpty else { return nil }
-        let watch: KeyspaceWatch = inner.behind.removeFirst()
-        watch.progress.value.isBehind = false
-        let pending: KeyspaceWatch.Pending? = watch.progress.value.pending
-        return HistoryTurn(
-            watch: watch,
-            position: Mutant.isOn(.behindBeginsAgain)
-                ? watch.request.startRevision : watch.progress.value.position,
-            bytesMax: pending?.bytesMax ?? 0,
-            commitBytesMax: pending?.large == nil ? .max : inner.commitBytesMax)
-    }
-
-    /// One turn: reads history, then answers or puts the watcher where it belongs now.
+    /// One turn: reads history, then answers the watchers or puts them where they belong now.
     func serveHistory(_ turn: HistoryTurn) {
         let found: HistoryTurn.Found
         do throws(KeyspaceError) {
@@ -37,9 +24,12 @@ extension WatchHub {
         } catch {
             found = .failure(StoreError(error))
         }
+        WakeBatch.whole { for watch in [turn.watch] + turn.others { answer(watch, with: found) } }
+    }
+
+    private func answer(_ watch: KeyspaceWatch, with found: HistoryTurn.Found) {
         var large: (@Sendable (LargeCommit) -> Void)?
         let answer = inner.withLock { inner -> Answer? in
-            let watch = turn.watch
             switch found {
             case .failure(let error):
                 if watch.progress.value.ended == nil { watch.progress.value.ended = error }
@@ -85,6 +75,27 @@ extension WatchHub {
 }
 
 extension WatchHub.Inner {
+    /// The turn of the watcher that has waited longest, with the next ones if they are alike.
+    mutating func takeBehind() -> HistoryTurn? {
+        guard !stopped, let first: KeyspaceWatch = behind.first else { return nil }
+        var turn: HistoryTurn = self.turn(of: first)
+        let others = behind.dropFirst().prefix { turn.isAlike(self.turn(of: $0)) }
+        turn.others = Array(others)
+        behind.removeFirst(1 + turn.others.count)
+        for watch in [first] + turn.others { watch.progress.value.isBehind = false }
+        return turn
+    }
+
+    private func turn(of watch: KeyspaceWatch) -> HistoryTurn {
+        let pending: KeyspaceWatch.Pending? = watch.progress.value.pending
+        return HistoryTurn(
+            watch: watch,
+            position: Mutant.isOn(.behindBeginsAgain)
+                ? watch.request.startRevision : watch.progress.value.position,
+            bytesMax: pending?.bytesMax ?? 0,
+            commitBytesMax: pending?.large == nil ? .max : commitBytesMax)
+    }
+
     fileprivate mutating func takePageRead() -> LargeCommit.Read? {
         pageReads.isEmpty ? nil : pageReads.removeFirst()
     }

@@ -82,9 +82,8 @@ extension WatchHub.Inner {
                 && $0.request.isAlike(watch.request)
         }
         if let known { return known.batch }
-        let found: WatchBatch? = collect(
+        let batch: WatchBatch? = collect(
             watch, from: position, bytesMax: bytesMax, takesPages: takesPages)
-        guard let batch = found else { return nil }
         collected.add(
             WatchHub.Collected(
                 request: watch.request, position: position, bytesMax: bytesMax,
@@ -93,13 +92,14 @@ extension WatchHub.Inner {
     }
 
     /// The watcher's events of the ring, whole groups, up to about `bytesMax` bytes; nil when
-    /// previous values are wanted that the ring does not have, or a group is to come in pages.
+    /// the ring lacks them or their previous values, or a group is to come in pages.
     private func collect(
         _ watch: KeyspaceWatch, from position: Int64, bytesMax: Int, takesPages: Bool
     ) -> WatchBatch? {
         var batch = WatchBatch(events: [], revision: head)
         var bytes = 0
         for group in ring.groups(from: position) {
+            if group.droppedKeys?.overlaps(watch.request.range) == true { return nil }
             let earlier: (events: Int, bytes: Int) = (batch.events.count, bytes)
             for event in group.events
             where event.keyValue.modRevision >= position && watch.wants(event) {
@@ -175,6 +175,9 @@ extension WatchHub.Inner {
             }
         }
         if !waitingForRange.isEmpty { ready += takeInterestedInRanges(groups) }
+        for case let keys? in groups.lazy.map(\.droppedKeys) {
+            ready += takeWaiting(in: keys.overlaps)
+        }
         for watch in ready {
             watch.progress.value.position = max(watch.progress.value.position, head + 1)
         }
@@ -211,11 +214,6 @@ extension WatchHub.Inner {
                 WatchHub.Answer(done: $0.done, result: .failure(error))
             }
         }
-    }
-
-    /// Takes the waiting watchers that may want a change of these keys out of the lists.
-    mutating func takeWaiting(for keys: KeySpan) -> [KeyspaceWatch] {
-        takeWaiting(in: keys.overlaps)
     }
 
     private mutating func takeWaiting(in isAffected: (KeyRange) -> Bool) -> [KeyspaceWatch] {

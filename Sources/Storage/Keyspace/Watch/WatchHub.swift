@@ -38,7 +38,8 @@ final class WatchHub: Sendable {
         var position: Int64
         var bytesMax: Int
         var takesPages: Bool
-        var batch: WatchBatch
+        /// Nil if they have to read history.
+        var batch: WatchBatch?
     }
 
     /// What to call once the lock is released.
@@ -140,19 +141,16 @@ final class WatchHub: Sendable {
     }
 
     /// After a commit: what changed, and where the keyspace stands now.
-    func publish(_ events: BatchEvents, _ state: Keyspace.State) {
+    func publish(_ groups: [EventGroup], _ state: Keyspace.State) {
         var answers: [Answer] = []
         inner.withLock { inner in
             inner.compactRevision = state.compactRevision
-            guard events.count > 0 else { return }
-            let first: Int64 = events.groups.first?.first ?? inner.head + 1
-            let ready =
-                events.droppedKeys.map { inner.takeWaiting(for: $0) }
-                ?? inner.takeInterested(events.groups)
-            if events.droppedKeys == nil, open.withLock({ $0.all > 0 }) {
-                for group in events.groups { inner.ring.append(group) }
+            guard let first = groups.first?.first else { return }
+            let ready = inner.takeInterested(groups)
+            if open.withLock({ $0.all > 0 }) {
+                for group in groups { inner.ring.append(group) }
             } else {
-                // Whoever asks for them reads history.
+                // Whoever comes later and asks for them reads history.
                 inner.ring.clear(upTo: state.revision)
             }
             for watch in ready {
@@ -197,7 +195,7 @@ final class WatchHub: Sendable {
     private func finish(_ answer: Answer?) {
         if let answer { answer.done(answer.result) }
         if servesHistoryOnCaller {
-            while let turn = inner.withLock({ takeBehind(&$0) }) { serveHistory(turn) }
+            while let turn = inner.withLock({ $0.takeBehind() }) { serveHistory(turn) }
             return
         }
         let (needsThread, hasWork) = inner.withLock { inner in

@@ -248,7 +248,7 @@ final class PeerTransport: Sendable {
     }
 
     /// Sends Raft's messages, one write for each peer. What cannot be sent is dropped.
-    func send(_ messages: [Message]) {
+    func send(_ messages: [Message], isUrgent: Bool = false) {
         guard !messages.isEmpty else { return }
         let links = state.withLock { state in
             // Before the first promise leaves, and before anybody is asked for one.
@@ -263,7 +263,8 @@ final class PeerTransport: Sendable {
             guard writer.count > 0 else { continue }
             link.send(
                 writer.bytes,
-                isUrgent: messages.contains { $0.to == link.member.id && $0.entryBytes > 0 })
+                isUrgent: isUrgent
+                    || messages.contains { $0.to == link.member.id && $0.entryBytes > 0 })
         }
     }
 
