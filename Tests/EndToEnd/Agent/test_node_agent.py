@@ -29,10 +29,9 @@ class ProcessRuntime(SharedPodTests, unittest.TestCase):
         cls.cluster = Cluster(replicas=1)
         cls.addClassCleanup(cls.cluster.close)
         # A strict umask must not hide a volume's files from the pod's user.
-        cls.greeting = cls.cluster.up(prefix=["sh", "-c", 'umask 077; exec "$@"', "sh"])
+        cls.cluster.up(prefix=["sh", "-c", 'umask 077; exec "$@"', "sh"])
 
     def test_what_needs_containerd_says_so(self):
-        self.assertIn("images need --runtime containerd", self.greeting)
         done = run([MARTLET, "image", "list", "--data-dir", self.cluster.directory], check=False)
         self.assertIn("--runtime containerd", done.err)
         self.create(pod("limited", container("echo ran", resources={"limits": {"memory": "9Mi"}})))

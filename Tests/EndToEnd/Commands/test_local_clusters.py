@@ -137,7 +137,8 @@ class LocalClusters(unittest.TestCase):
         self.assertRegex(self.shell(f"{other} start shop").err, "another build.* stop shop`")
 
         (self.home / ".kube/config").chmod(0o400)
-        done = self.start("blog", SIMULATED)
+        done = self.start("blog", SIMULATED, check=False)
+        self.assertEqual(done.code, 3)
         self.assertRegex(done.out, "next: KUBECONFIG=.*/blog/kubeconfig kubectl get nodes")
         self.assertNotIn("--merge", done.err)
         (self.home / ".kube/config").chmod(0o600)

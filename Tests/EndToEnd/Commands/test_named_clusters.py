@@ -125,7 +125,9 @@ class NamedClusters(unittest.TestCase):
             self.config.write_text(text)
             self.config.chmod(mode)
             flags = () if "late" in self.listed() else SIMULATED
-            self.assertIn("left as it is", self.martlet("start", "--name=late", *flags).err)
+            done = self.martlet("start", "--name=late", *flags, check=False)
+            self.assertEqual(done.code, 3)
+            self.assertIn("left as it is", done.err)
             self.assertEqual(self.config.read_text(), text)
         self.martlet("delete", "late")
 

@@ -82,7 +82,7 @@ class NetworkSetup(unittest.TestCase):
         cluster = self.cluster()
         cluster.up()
         self.assertEqual(cluster.settings, {
-            "format": 1, "serviceCIDR": "10.96.0.0/16", "clusterCIDR": "10.244.0.0/16",
+            "serviceCIDR": "10.96.0.0/16", "clusterCIDR": "10.244.0.0/16",
             "clusterCIDRFixed": False, "proxyMode": "nftables"})
         pod = cluster.pod("a")
         self.assertIsNone(pod.address6)

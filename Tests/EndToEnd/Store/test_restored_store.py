@@ -71,8 +71,8 @@ class RestoredStore(unittest.TestCase):
         cluster = self.new("--store-only")
         cluster.up()
         cluster.stop()
-        for flags, ready in ((["--no-store-only"], "1 replica"),
-                             (["--store-only"], "store at"), ([], "1 replica")):
+        for flags, ready in (([], "store at"), (["--no-store-only"], "1 replica"),
+                             ([], "1 replica"), (["--store-only"], "store at"), ([], "store at")):
             cluster.flags = flags
             self.assertIn("ready: " + ready, cluster.up())
             cluster.stop()
