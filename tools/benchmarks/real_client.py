@@ -111,7 +111,7 @@ class Side(Client):
         self.pids: list[int] = family(server.pid) + server.store_pids
         # Martlet's supervisor and plugins, of which upstream runs no counterpart.
         self.plugins: list[int] = [] if server.store_pids else [
-            pid for pid in self.pids if arguments(pid)[1] != "server"]
+            pid for pid in self.pids if arguments(pid)[1] != "server-process"]
         self.admin: Client = Client(name, server)
         accounts = "/api/v1/namespaces/default/serviceaccounts"
         self.admin.create(accounts, named("load"))

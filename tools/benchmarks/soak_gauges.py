@@ -43,7 +43,7 @@ def of_processes() -> Counter[str]:
             words = processes.arguments(int(process.name))
             is_martlet = len(words) > 1 and Path(words[0]).name == "martlet"
             if "RssAnon" in status and (is_martlet or status["Name"] == "containerd"):
-                role = words[1] if is_martlet else "containerd"
+                role = words[1].removesuffix("-process") if is_martlet else "containerd"
                 gauges[role + " private KiB"] += int(status["RssAnon"]) + int(status["VmSwap"])
                 gauges[role + " threads"] += int(status["Threads"])
                 gauges[role + " descriptors"] += len(os.listdir(process / "fd"))

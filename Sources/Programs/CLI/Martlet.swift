@@ -131,7 +131,8 @@ public struct Martlet: AsyncParsableCommand {
             throw ExitCode.validationFailure
         } catch {
             let code: ExitCode = reported(HostError(wrapping: error))
-            throw command is StartCommand ? code : ExitCode.validationFailure
+            // A service manager must not repeat a start that fails for its settings.
+            throw command is StartCommand || code != .failure ? code : ExitCode.validationFailure
         }
     }
 }

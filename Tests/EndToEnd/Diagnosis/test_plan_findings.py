@@ -57,7 +57,7 @@ class FindingTests(Simulated):
         self.assertEqual(done.code, 0, done)
         self.assertRegex(done.out, r"(?s)finding: ingress/front .* no TCP port 80.*adds 1 finding")
         done = self.martlet("plan", "--delete", "-f", "-", input=text(self.service))
-        self.assertRegex(done.out, "next: .*`kubectl get services")
+        self.assertRegex(done.out, "next: .*`kubectl --kubeconfig .* get services")
         self.apply(self.service)
         self.expect([], {**self.settings, "data": {"HOST": "other"}})
 
