@@ -395,6 +395,7 @@ class OutdatedDropIn(NodeTest):
         file.write_text(f"{CRI}.containerd.default_runtime_name = 'nvidia'")
         self.cluster.up(seconds=300, env={"PATH": f"{self.folder}:{os.environ['PATH']}"})
         self.cluster.stop()
+        handler.unlink()
         self.cluster.start()
         wait_for("the advice", lambda: not self.assertRegex(
             (self.node / "agent.log").read_text(), 'nvidia"; .*containerd.d no longer fit'), 120)

@@ -86,20 +86,26 @@ class LargeChangeTests(unittest.TestCase):
             self.assertEqual((before[1], before[5]), ([key(number)], [b"x"]))
         self.assert_all_serve()
 
-    def test_the_leader_stays_through_a_long_count_and_the_end_of_a_lease(self):
-        leader = self.leader()
-        term, connection = self.status(leader)["raftTerm"], self.connect(leader)
-        count = field(2, field(1, everything() + field(9, 1)))
-        for path, request in ((KV + "Txn", count * 127 + field(2, field(2, put(b"a", b"1")))),
-                              ("/etcdserverpb.Lease/LeaseRevoke", field(1, LEASE))):
-            # On a slow machine the call times out, and takes effect all the same.
-            stream = connection.begin(path, request)
+    def call(self, numbers, path, request):
+        """On a slow machine a call times out, and takes effect all the same."""
+        calls = [(connection := self.connect(number), connection.begin(path, request))
+                 for number in numbers]
+        for connection, stream in calls:
             while stream not in connection.ended:
                 connection.read()
-            self.assert_all_serve()
+        self.assert_all_serve()
+
+    def test_the_leader_stays_through_long_counts_and_a_lease_ends_with_all_keys(self):
+        leader = self.leader()
+        term = self.status(leader)["raftTerm"]
+        count = field(2, field(1, everything() + field(9, 1)))
+        # Only the member with the client counts, so first the leader is busy, then its followers.
+        for numbers in {leader}, {1, 2, 3} - {leader}:
+            self.call(numbers, KV + "Txn", count * 127 + field(2, field(2, put(b"a", b"1"))))
+            self.assertEqual([self.status(number)["raftTerm"] for number in (1, 2, 3)], [term] * 3)
+        self.call([leader], "/etcdserverpb.Lease/LeaseRevoke", field(1, LEASE))
         self.assertEqual(self.members.ctl("get", "", "--prefix", "--keys-only").out.split(),
                          ["a", "after"])
-        self.assertEqual([self.status(number)["raftTerm"] for number in (1, 2, 3)], [term] * 3)
 
 
 if __name__ == "__main__":

@@ -2,7 +2,7 @@
 ///
 /// Every key that is passed, put or deleted is a step. A thread that hangs in the disk makes none.
 public final class Pulse {
-    private static let stepsPerBeat: UInt = 256
+    private static let stepsPerBeat: UInt = 32
 
     private let beat: () -> Void
     private var steps: UInt = 0
