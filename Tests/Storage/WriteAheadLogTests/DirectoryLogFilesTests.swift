@@ -5,14 +5,18 @@ import WriteAheadLog
 
 /// Files on a disk, which are written ahead of what is written.
 @Suite struct DirectoryLogFilesTests {
-    private let path = "/dev/shm/martlet-log-files-\(getpid())"
+    private let path = "/var/tmp/martlet-log-files-\(getpid())"
 
     /// As a log does: from the start on, with sectors near the start written again now and then.
-    @Test func `What is written ahead is never what was written`() throws {
+    @Test(arguments: [true, false])
+    func `What is written ahead is never what was written`(writesDirectly: Bool) throws {
+        let path = path + "-\(writesDirectly)"
         try #require(unsafe mkdir(path, 0o700) == 0)
         defer { unsafe rmdir(path) }
-        let files = DirectoryLogFiles(path: path)
+        let files = DirectoryLogFiles(path: path, writesDirectly: writesDirectly)
         let file = try files.create("a")
+        // It reads through the page cache, as whoever follows a running log does.
+        let reader = try files.open("a")
         defer { try? files.remove("a") }
         var random = SeededRandom(seed: 1)
         for round in 0..<3 {
@@ -33,9 +37,30 @@ import WriteAheadLog
                     expected.replaceSubrange(0..<512, with: vote)
                 }
                 if random.chance(1, in: 4) { try file.sync() }
+                let isSeen = try reader.read(at: 0, count: expected.count + 9_000).starts(
+                    with: expected)
+                #expect(isSeen)
             }
             #expect(try file.read(at: 0, count: expected.count) == expected)
         }
         file.close()
+    }
+
+    /// A disk with larger sectors refuses the log's writes in the same way.
+    @Test func `A write that cannot be direct goes through the page cache`() throws {
+        let path = path + "-odd"
+        try #require(unsafe mkdir(path, 0o700) == 0)
+        defer { unsafe rmdir(path) }
+        let files = DirectoryLogFiles(path: path)
+        let file = try files.create("a")
+        defer { try? files.remove("a") }
+        var expected = Bytes()
+        for count in [512, 100, 412, 4096] {
+            let bytes = Bytes(repeating: UInt8(count % 251), count: count)
+            try file.write(bytes, at: UInt64(expected.count))
+            try file.sync()
+            expected += bytes
+        }
+        #expect(try file.read(at: 0, count: 9_000) == expected)
     }
 }
