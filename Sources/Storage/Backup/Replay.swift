@@ -76,7 +76,7 @@ public struct Replay {
             AppliedEntry(
                 index: entry.index, term: entry.term, command: command, isAwaited: false))
         batchRevisionsMax += revisions
-        batchBytes += entry.payload.count
+        batchBytes += entry.payload.count + command.omittedBytes
         let isFull = batch.count >= Self.batchEntriesMax || batchBytes >= Self.batchBytesMax
         if isFull || !fits(0) { try finish() }
     }

@@ -12,7 +12,7 @@ struct Backlog {
 
     mutating func add(_ batch: [AppliedEntry]) {
         guard !batch.isEmpty, bytes <= Self.bytesMax else { return }
-        bytes += batch.reduce(0) { $0 + 64 + $1.command.encode().count }
+        bytes += batch.reduce(0) { $0 + 64 + $1.command.encode().count + $1.command.omittedBytes }
         batches.append(
             batch.map {
                 AppliedEntry(index: $0.index, term: $0.term, command: $0.command, isAwaited: false)

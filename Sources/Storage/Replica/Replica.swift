@@ -145,9 +145,10 @@ public final class Replica: Sendable {
     ) {
         let payload = command.encode()
         guard payload.count <= bytesMax else { return done(.failure(.requestTooLarge)) }
-        let write = PendingWrite(
+        var write = PendingWrite(
             payload: payload, deadline: deadline(), metrics: configuration.settings.metrics,
             done: done)
+        write.command = command
         shared.submit(.write(write))
     }
 

@@ -19,7 +19,9 @@ extension ReplicaCore {
         else { return true }
         // Entries are applied only after the log has them.
         space.backlog.removeAll { $0.index <= raft.appliedIndex || $0.index > raft.commitIndex }
-        let bytes: UInt64 = entries.reduce(0) { $0 + UInt64($1.payload.count) }
+        let bytes: UInt64 = entries.reduce(0) {
+            $0 + UInt64($1.payload.count + Command.omittedBytes(of: $1.payload))
+        }
         let unwritten: UInt64 = space.backlog.reduce(0) { $0 + $1.bytes }
         let limits = SpaceLimits(totalBytes: disk.totalBytes)
         let verdict: SpaceLimits.BacklogVerdict = limits.verdict(

@@ -38,6 +38,12 @@ extension ReplicaCore {
         case (.hashReport(let report), _):
             try judge(
                 hashes.comparison.reported(report, voters: cluster.membership.voters))
+        case (.deltas, .transaction(.failure(.otherBase))),
+            (.deltas, .commit(.failure(.otherBase))):
+            settings.notice(
+                "entry \(entry.index) has no effect here: the member that made it has another value"
+                    + " of its key, so one of the two has diverged")
+            hashes.nextAsk = now
         default: break
         }
     }

@@ -15,6 +15,7 @@ extension ReplicaCore {
             bytes += ready.entryBytes
             begin(ready)
             let commands: [Command?] = try ready.committed.map(Self.command)
+            bytes += commands.reduce(0) { $0 + ($1?.omittedBytes ?? 0) }
             if Self.mayTakeLong(ready.committed, commands) {
                 // The followers then apply it at the same time, and are ready as soon.
                 environment.send(raft?.takePostponed() ?? [])
@@ -108,6 +109,7 @@ extension ReplicaCore {
                 isStatusChanged = true
             }
             snapshots.changes += command.changeCount
+            snapshots.omittedBytes += UInt64(command.omittedBytes)
             claim(entry)
             batch.append(
                 AppliedEntry(

@@ -32,8 +32,9 @@ extension ReplicaCore {
 
     /// A few bytes may stand for any number of keys: a range, or those of a lease.
     static func mayTakeLong(_ entries: [Entry], _ commands: [Command?]) -> Bool {
-        var changes: Int = 0
+        var (changes, omitted): (Int, Int) = (0, 0)
         for case let command? in commands {
+            omitted += command.omittedBytes
             switch command.unstamped {
             case .leaseRevoke: return true
             // It may show a divergence, whose note is synced.
@@ -43,7 +44,7 @@ extension ReplicaCore {
             }
         }
         return changes > shortRoundChangesMax
-            || entries.reduce(0) { $0 + $1.payload.count } > shortRoundBytesMax
+            || entries.reduce(omitted) { $0 + $1.payload.count } > shortRoundBytesMax
     }
 }
 

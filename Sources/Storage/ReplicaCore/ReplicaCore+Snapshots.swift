@@ -9,8 +9,10 @@ extension ReplicaCore {
         snapshots.logBytes = bytes
         snapshots.logBytesAtLast = min(snapshots.logBytesAtLast, bytes)
         let growth = bytes - snapshots.logBytesAtLast
-        guard growth >= min(settings.snapshotLogBytes, snapshots.logBytesMax),
-            !snapshots.isSaving, isStateKnown, growth >= min(dueGrowth(), snapshots.logBytesMax)
+        let work: UInt64 = growth + snapshots.omittedBytes
+        guard !snapshots.isSaving, isStateKnown,
+            growth >= snapshots.logBytesMax
+                || work >= settings.snapshotLogBytes && work >= dueGrowth()
         else { return }
         beginSnapshot()
     }

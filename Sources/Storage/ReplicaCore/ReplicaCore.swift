@@ -232,7 +232,7 @@ public final class ReplicaCore {
 
     private func take(_ input: ReplicaInput) throws(ReplicaFailure) {
         switch input {
-        case .write(let write): queued.writes.append(write)
+        case .write(let write): queued.writes.append(shortened(write))
         case .read(let read): queued.reads.append(read)
         case .question(let question): queued.questions.append(question)
         case .messages where space.isAside: break

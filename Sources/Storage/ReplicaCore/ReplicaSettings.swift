@@ -21,6 +21,8 @@ public struct ReplicaSettings: Sendable {
     public var leaderPriority: Int8 = 0
     /// The highest cluster version that this replica supports. Tests set it to imitate an upgrade.
     public var newestVersion: ClusterVersion = .newest
+    /// A shorter value is never replaced by a delta.
+    public var deltaValueBytesMin: Int = 256
     /// Stand for election at once if the log is empty.
     public var campaignsAtOnce = false
     public var heartbeatMilliseconds: UInt64 = 50

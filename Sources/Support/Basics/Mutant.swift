@@ -91,6 +91,10 @@ public enum Mutant: UInt8, Sendable, CaseIterable {
     case resumeIndexKept
     case snapshotKeepsMembers
     case divergentKeepsLeases
+    // Deltas in entries
+    case deltaFromOtherRevision
+    case deltaBeforeGuard
+    case deltaBeforeVersion
 
     #if MUTANTS
         /// Set once, before anything runs. The text is looked for in released programs.

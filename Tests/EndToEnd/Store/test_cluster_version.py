@@ -13,7 +13,7 @@ from members import Members
 def has_version(members, number):
     url = f"http://127.0.0.1:{members.metrics_port(number)}/metrics"
     with urllib.request.urlopen(url, timeout=10) as page:
-        return b'martlet_cluster_version{cluster_version="0.4"} 1' in page.read()
+        return b'martlet_cluster_version{cluster_version="0.8"} 1' in page.read()
 
 
 def writes_have_origins(members, numbers, key):

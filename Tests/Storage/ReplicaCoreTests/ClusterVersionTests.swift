@@ -37,6 +37,37 @@ import Testing
         notices.withLock { $0.count { $0.contains(text) } }
     }
 
+    @Test func `Entries get deltas only once the version is stored`() throws {
+        let fixture = try start(leads: true)
+        let value = Bytes((0..<900).map { UInt8(truncatingIfNeeded: $0 * $0 >> 3) })
+        /// The bytes that the entry of an update leaves out.
+        func update() throws -> Int {
+            let found = try #require(fixture.environment.keyspace).range(RangeRequest(.key([1])))
+            let revision = try found.get().keyValues.first?.modRevision ?? 0
+            let command = Command.commit(
+                CommitRequest(
+                    guards: [.modRevision(key: [1], equals: revision)],
+                    mutations: [.put(key: [1], value: value, lease: 0)]))
+            guard case .write(var write) = fixture.write(command) else { return -1 }
+            write.command = command
+            try fixture.step([.write(write)])
+            try fixture.acknowledge()
+            let entries = fixture.environment.messages.flatMap { message -> [Entry] in
+                if case .append(_, _, let entries, _) = message.body { entries } else { [] }
+            }
+            return Command.omittedBytes(of: entries.max { $0.index < $1.index }?.payload ?? [])
+        }
+        try fixture.tick(2) {
+            [fixture.announcement(able), fixture.announcement(from: 3, previous)]
+        }
+        try fixture.confirm()
+        #expect(try [update(), update()] == [0, 0])
+        try fixture.tick(2) { [fixture.announcement(from: 3, able)] }
+        try fixture.confirm()
+        #expect(try version(fixture) == "0.9")
+        #expect(try update() == value.count)
+    }
+
     @Test func `It rises when every member was heard, and outlasts a restart without them`() throws
     {
         let first = try start(leads: true)

@@ -39,6 +39,11 @@ public struct CommittedLog {
     /// Indexes by payload without its time, for commands of clients, whose payloads differ.
     private var indexes: [Bytes: [UInt64]] = [:]
 
+    /// Commands of clients that may enter the log with deltas, by their bytes without such values.
+    private var sent: [Bytes: [Command]] = [:]
+    /// Such a replica can make a delta from a value that the others do not have.
+    var hadWrongReplica: Bool = false
+
     public init(membership: Membership = Membership(voters: [])) {
         self.membership = membership
         digests = [model.digest]
@@ -51,6 +56,39 @@ public struct CommittedLog {
         var payload: Bytes = CommandOrigin.removed(from: payload)
         Command.stamp(&payload, milliseconds: 0)
         return payload
+    }
+
+    private static func outline(_ command: Command) -> Bytes {
+        command.replacing(command.guardedPuts.map { ($0.position, []) }).encode()
+    }
+
+    mutating func note(sent command: Command) {
+        if !command.guardedPuts.isEmpty { sent[Self.outline(command), default: []].append(command) }
+    }
+
+    private func hasOtherBase(_ command: Command) -> Bool {
+        for (delta, put) in command.deltaPuts {
+            guard let base: KeyValue = model.find(put.key), base.modRevision == put.baseRevision
+            else { return false }
+            if delta.applied(to: base.value) == nil { return true }
+        }
+        return false
+    }
+
+    /// What the client sent. The reference applies that, and never builds a value from a delta.
+    private func original(of command: Command, at index: UInt64) throws(Violation) -> Command {
+        let deltas: [ValueDelta] = command.deltaPuts.map(\.delta)
+        let found: Command? = sent[Self.outline(command)]?.first { original in
+            let values: [GuardedPut] = original.guardedPuts
+            return .deltas(deltas, original.replacing(deltas.map { ($0.position, []) })) == command
+                && deltas.allSatisfy { delta in
+                    values.contains {
+                        $0.position == delta.position && CRC32C.checksum($0.value) == delta.checksum
+                    }
+                }
+        }
+        guard let found else { throw .correctness("no client sent the values of entry \(index)") }
+        return found
     }
 
     public func indexes(of payload: Bytes) -> [UInt64] { indexes[payload] ?? [] }
@@ -99,7 +137,13 @@ public struct CommittedLog {
             } catch {
                 throw .correctness("entry \(entry.index) does not decode: \(error)")
             }
-            indexes[Self.withoutTime(entry.payload), default: []].append(entry.index)
+            var payload: Bytes = Self.withoutTime(entry.payload)
+            if case .deltas = command {
+                let isRefused: Bool = hadWrongReplica && hasOtherBase(command)
+                command = isRefused ? .nothing : try original(of: command, at: entry.index)
+                payload = command.encode()
+            }
+            indexes[payload, default: []].append(entry.index)
         } else if entry.kind == .membership {
             let change: MembershipChange
             do {

@@ -264,6 +264,7 @@ extension Simulation {
         let item = committed.items[Int(index) - 1]
         if item.changesKeys { coverage.noteReached(.committedWrite, times: 1) }
         try commandTimes.applied(item.entry)
+        try checkFormat(of: item.entry)
         if case .leaseRevoke(let id) = item.command {
             try leaseOracle.ended(id, now: now)
         }

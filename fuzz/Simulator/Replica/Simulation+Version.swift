@@ -1,3 +1,4 @@
+import Keyspace
 import Raft
 import ReplicaCore
 
@@ -17,6 +18,13 @@ extension Simulation {
     func understood(_ answers: [PeerAnswer], from: UInt64, to: UInt64) -> [PeerAnswer] {
         guard let older = olderMember, older == from || older == to else { return answers }
         return answers.filter { $0.number != Self.announcementNumber }
+    }
+
+    func checkFormat(of entry: Entry) throws(Violation) {
+        guard entry.kind == .normal, Command.omittedBytes(of: entry.payload) > 0,
+            let older = olderMember, committed.membership.contains(older)
+        else { return }
+        throw .correctness("entry \(entry.index) has deltas, which \(older) cannot read")
     }
 
     func checkVersion(_ version: ClusterVersion, storedBy member: UInt64) {

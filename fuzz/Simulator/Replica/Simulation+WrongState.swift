@@ -19,6 +19,7 @@ extension Simulation {
         tookEffect(.wrongState, at: victim)
         victim.isWrong = true
         wasSomebodyWrong = true
+        committed.hadWrongReplica = true
     }
 
     /// A replica says that its state is not the others'.

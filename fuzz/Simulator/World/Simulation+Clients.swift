@@ -19,7 +19,10 @@ extension Simulation {
         let request = probe?.request ?? drawRequest(client)
         var operation = ClientOperation(
             client: client, request: request, called: position, calledAt: now)
-        if case .command(let command) = request { operation.payload = command.encode() }
+        if case .command(let command) = request {
+            operation.payload = command.encode()
+            if editsValues { committed.note(sent: command) }
+        }
         if case .command(.leaseRevoke(let id)) = request { leaseOracle.revoking(id) }
         operations.append(operation)
         let number = operations.count - 1
@@ -46,18 +49,16 @@ extension Simulation {
         let deadline = replica.clock.time(at: now).advanced(milliseconds: requestMilliseconds)
         let world = OneThread(self)
         switch operations[operation].request {
-        case .command:
+        case .command(let command):
             let payload = operations[operation].payload ?? []
-            tell(
-                replica,
-                .write(
-                    PendingWrite(payload: payload, deadline: deadline) { result in
-                        switch result {
-                        case .success(let result):
-                            world.value.reply(operation, .result(result), of: number)
-                        case .failure(let error): world.value.reply(operation, .failed(error))
-                        }
-                    }))
+            var write = PendingWrite(payload: payload, deadline: deadline) { result in
+                switch result {
+                case .success(let result): world.value.reply(operation, .result(result), of: number)
+                case .failure(let error): world.value.reply(operation, .failed(error))
+                }
+            }
+            write.command = command
+            tell(replica, .write(write))
         case .range(let request):
             read(operation, number, deadline) { keyspace in
                 keyspace.range(request).map { .range($0) }

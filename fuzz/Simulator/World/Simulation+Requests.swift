@@ -27,7 +27,31 @@ extension Simulation {
         }
     }
 
+    /// In a quarter of the seeds, clients edit the values that they have seen, which makes deltas.
+    var editsValues: Bool { options.seed % 4 == 1 }
+
+    /// A guarded update, whose new value keeps much of the old one at another offset.
+    private func drawEdit(of seen: KeyValue) -> Command {
+        let value: Bytes =
+            Array("\(operations.count)-".utf8) + seen.value.suffix(150)
+            + (0..<24).map { _ in UInt8(0x61 + random.below(26)) }
+        guard random.chance(1, in: 2) else {
+            return .commit(
+                CommitRequest(
+                    guards: [.modRevision(key: seen.key, equals: seen.modRevision)],
+                    mutations: [.put(key: seen.key, value: value, lease: 0)]))
+        }
+        return .transaction(
+            TransactionRequest(
+                compares: [Compare(.key(seen.key), .equal, .modRevision(seen.modRevision))],
+                success: [.put(PutRequest(key: seen.key, value: value))],
+                failure: [.range(RangeRequest(.key(seen.key)))]))
+    }
+
     func drawRequest(_ client: Int) -> ClientRequest {
+        if editsValues, random.chance(1, in: 3), let seen = drawSeen(client) {
+            return .command(drawEdit(of: seen))
+        }
         if scenario.isOfLeases, random.chance(1, in: 2), let lease = drawLease(client) {
             return .keepAlive(lease)
         }

@@ -210,6 +210,7 @@ public final class Simulation {
         scenario.set(&settings)
         // The members support a version that no release has yet, so that every run raises it.
         settings.newestVersion = ClusterVersion(rawValue: ClusterVersion.newest.rawValue + 1)
+        settings.deltaValueBytesMin = editsValues ? 1 : .max
         if !scenario.priorities.isEmpty {
             settings.leaderPriority = scenario.priorities[number - 1]
         }

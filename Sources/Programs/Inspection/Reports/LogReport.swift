@@ -2,6 +2,7 @@ import Backup
 import Basics
 import Documents
 import EtcdAPI
+import Host
 import Keyspace
 import Raft
 import WriteAheadLog
@@ -27,25 +28,30 @@ struct LogReport {
         let (entries, commit, isDamaged) = try entries()
         output.text("   INDEX    TERM  \("TIME".column(24))     SIZE  WHAT")
         var shown = 0
-        for described in entries {
-            guard filter.term.map({ $0 == described.term }) ?? true,
+        for (described, puts) in entries {
+            guard filter.range.contains(described.index),
+                filter.term.map({ $0 == described.term }) ?? true,
                 filter.type.map({ $0 == described.type }) ?? true,
                 filter.key.map({ described.touches($0) }) ?? true
             else { continue }
             shown += 1
             if shown > filter.limit { break }
-            write(described, isCommitted: described.index <= commit, to: output)
+            write(described, puts, isCommitted: described.index <= commit, to: output)
         }
         return isDamaged
     }
 
-    private func write(_ entry: Described, isCommitted: Bool, to output: Output) {
+    private func write(_ entry: Described, _ all: Puts, isCommitted: Bool, to output: Output) {
         let time = entry.milliseconds == 0 ? "-" : WallTime.text(milliseconds: entry.milliseconds)
-        let puts: [(key: String, content: Content)] = entry.writes.compactMap { range, value in
-            guard let values, let value, filter.key ?? range.start == range.start else {
+        let puts: [(key: String, content: Content)] = all.compactMap { key, value in
+            guard let values, filter.key ?? key == key else { return nil }
+            guard let value else {
+                Output.complain(
+                    "entry \(entry.index) has \(key.readable) as a delta from a value that is in no"
+                        + " earlier entry, and in no snapshot beside the log")
                 return nil
             }
-            return (range.start.readable, values.shown(value, at: range.start, revision: 0))
+            return (key.readable, values.shown(value, at: key, revision: 0))
         }
         var json: JSON = [
             "index": .unsigned(entry.index), "term": .unsigned(entry.term),
@@ -67,28 +73,41 @@ struct LogReport {
         }
     }
 
-    /// Those of the filter's range, each decoded when its turn has come.
-    private func entries() throws -> (AnySequence<Described>, commit: UInt64, isDamaged: Bool) {
-        func described(_ entries: [Entry]) -> AnySequence<Described> {
-            AnySequence(
-                entries.filter { filter.range.contains($0.index) }.lazy.map { Described($0) })
+    private typealias Puts = [(key: Bytes, value: Bytes?)]
+
+    /// Those of the filter's range, each decoded when its turn has come. Earlier ones come too if
+    /// they may hold the bases of deltas.
+    private func entries() throws -> (AnySequence<(Described, Puts)>, UInt64, isDamaged: Bool) {
+        func described(_ entries: [Entry], snapshots: String) -> AnySequence<(Described, Puts)> {
+            var wanted: [Entry] = entries.filter { filter.range.contains($0.index) }
+            let buildsValues: Bool =
+                values != nil && wanted.contains { Command.omittedBytes(of: $0.payload) > 0 }
+            if buildsValues { wanted = entries.filter { $0.index <= filter.range.upperBound } }
+            let logged = LoggedValues(
+                buildsValues ? wanted : [], key: filter.key,
+                snapshots: Source.files(in: snapshots, suffix: ".snapshot"))
+            return AnySequence(wanted.lazy.map { Described($0) }.map { ($0, logged.puts(of: $0)) })
         }
         switch place.kind {
         case .etcdDirectory:
             let log = try EtcdEntries(folder: place.etcdLogPath)
             for damage in log.damage { Output.complain(damage) }
             let wanted: [EtcdEntries.Entry] = log.entries.filter { filter.range.contains($0.index) }
-            return (AnySequence(wanted.lazy.map { Described($0) }), log.commit, !log.damage.isEmpty)
+            let logged = LoggedValues([], key: nil, snapshots: [])
+            let all = wanted.lazy.map { Described($0) }.map { ($0, logged.puts(of: $0)) }
+            return (AnySequence(all), log.commit, !log.damage.isEmpty)
         case .replica:
             let log = try ReplicaLog.survey(place.path + "/log")
             for place in log.damage {
                 Output.complain("\(place.error); it held \(place.held)")
             }
             let commit = max(log.hardState.commit, log.mark.index)
-            return (described(log.entries), commit, !log.damage.isEmpty)
+            let all = described(log.entries, snapshots: place.path + "/snapshots")
+            return (all, commit, !log.damage.isEmpty)
         case .archive, .folder:
             let (entries, isDamaged) = try archived()
-            return (described(entries), .max, isDamaged)
+            let folder: String = place.kind == .folder ? place.path : Files.folder(of: place.path)
+            return (described(entries, snapshots: folder), .max, isDamaged)
         case .keyspace, .snapshot, .backup, .etcdDatabase:
             throw DumpError("\(place.path) holds no log")
         }

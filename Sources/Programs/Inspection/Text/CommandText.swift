@@ -28,6 +28,10 @@ enum CommandText {
         case .stamped(let stamp, let command):
             stamp.user.isEmpty
                 ? describe(command) : "\(describe(command)), as \(stamp.user.readable)"
+        case .deltas(let deltas, _):
+            describe(
+                command.replacing(
+                    deltas.map { ($0.position, Bytes(repeating: 0, count: $0.count)) }))
         }
     }
 
@@ -62,7 +66,7 @@ enum CommandText {
         case .hashCheck: "hash-check"
         case .hashReport: "hash-report"
         case .auth: "auth"
-        case .stamped(_, let command): type(command)
+        case .stamped(_, let command), .deltas(_, let command): type(command)
         }
     }
 

@@ -11,7 +11,7 @@ struct Described {
     var type: String
     var text: String
     var milliseconds: UInt64 = 0
-    private var command: Command?
+    private(set) var command: Command?
 
     init(_ entry: EtcdEntries.Entry) {
         (index, term, bytes) = (entry.index, entry.term, entry.bytes)
@@ -42,7 +42,7 @@ struct Described {
         }
     }
 
-    /// A deletion has no value, nor has a put that keeps the old one.
+    /// A deletion has no value, nor has a put that keeps the old one. That of a delta is empty.
     typealias Write = (range: KeyRange, value: Bytes?)
 
     /// Whether the entry may change keys.

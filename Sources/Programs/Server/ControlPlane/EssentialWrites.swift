@@ -25,6 +25,8 @@ enum EssentialWrites {
     static func includes(_ command: Command) -> Bool {
         switch command {
         case .stamped(_, let command): includes(command)
+        // Only a write that was on its way when the alarm came has deltas, and lacks its values.
+        case .deltas(_, let command): includes(command)
         // Controllers need a lease to lead, and one for the events of their commits.
         case .leaseGrant: true
         case .commit(let request):

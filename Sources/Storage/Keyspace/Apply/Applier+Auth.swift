@@ -28,7 +28,7 @@ extension Applier {
                 return error
             }
             return try refusal(ofLeasesIn: request, permit)
-        case .leaseGrant, .nothing, .stamped: return nil
+        case .leaseGrant, .nothing, .stamped, .deltas: return nil
         case .leaseRevoke(let id): return try refusal(writingKeysOf: id, permit)
         case .commit, .compact, .auth, .leaseCheckpoint, .membership, .alarm, .hashCheck,
             .hashReport:
@@ -75,7 +75,7 @@ extension Command {
         case .compact, .leaseRevoke: .revision(.failure(error))
         case .leaseGrant: .lease(.failure(error))
         case .auth: .auth(.failure(error))
-        case .stamped(_, let command): command.refused(error)
+        case .stamped(_, let command), .deltas(_, let command): command.refused(error)
         case .leaseCheckpoint, .membership, .alarm, .hashCheck, .hashReport, .nothing: .none
         }
     }

@@ -60,6 +60,11 @@ extension Applier {
         let isChangedTwice = existing.map { $0.revision == position.revision } ?? (position.sub > 0)
         if isChangedTwice { return try view.value(of: key, before: position.revision) }
         guard let existing else { return nil }
+        if let lastBase, lastBase.position == existing.position {
+            var previous: KeyValue = existing.keyValue(key)
+            previous.value = lastBase.value
+            return previous
+        }
         return try view.keyValue(IndexedKey(key: key, entry: existing))
     }
 

@@ -12,6 +12,8 @@ import LMDB
     var events: BatchEvents
     /// Counts the work; nil if nobody listens.
     var pulse: Pulse?
+    /// The base of the last delta, which its put's event has as the previous value.
+    var lastBase: (position: RecordPosition, value: Bytes)?
     /// Keys that a deletion of many holds at a time.
     var keysPerPage: Int = .max
     var auth: AuthSnapshot
@@ -66,6 +68,7 @@ import LMDB
         case .stamped(let stamp, let command):
             guard let refusal = try refusal(of: command, stamp) else { return try apply(command) }
             return command.refused(refusal)
+        case .deltas: return try applyDeltas(command)
         case .alarm, .nothing, .hashReport: return .none
         }
     }

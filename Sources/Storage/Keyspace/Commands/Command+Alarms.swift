@@ -4,7 +4,7 @@ extension Command {
     public var isOfClients: Bool {
         switch self {
         case .transaction, .commit, .compact, .leaseGrant, .leaseRevoke: true
-        case .stamped(_, let command): command.isOfClients
+        case .stamped(_, let command), .deltas(_, let command): command.isOfClients
         case .leaseCheckpoint, .membership, .alarm, .hashCheck, .hashReport, .auth, .nothing: false
         }
     }
@@ -22,7 +22,7 @@ extension Command {
         case .compact, .leaseRevoke, .leaseCheckpoint, .membership, .alarm, .hashCheck,
             .hashReport, .auth, .nothing:
             false
-        case .stamped(_, let command): command.needsRoom
+        case .stamped(_, let command), .deltas(_, let command): command.needsRoom
         }
     }
 }

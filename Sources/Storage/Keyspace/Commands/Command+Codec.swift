@@ -13,7 +13,7 @@ extension Command {
         case transaction, commit, compact, leaseGrant, leaseRevoke, leaseCheckpoint, membership
         case alarm
         case hashCheck, hashReport
-        case auth, stamped
+        case auth, stamped, deltas
     }
 
     /// The payload of a Raft entry. `nothing` is empty, as is Raft's own no-op.
@@ -74,6 +74,12 @@ extension Command {
             writer.writeCounted(stamp.user)
             writer.writeVarint(stamp.version)
             command.write(to: &writer)
+        case .deltas(let deltas, let command):
+            writer.write(Tag.deltas.rawValue)
+            writer.writeVarint(UInt64(omittedBytes))
+            writer.writeVarint(UInt64(deltas.count))
+            for delta in deltas { delta.write(to: &writer) }
+            command.write(to: &writer)
         }
     }
 
@@ -90,6 +96,15 @@ extension Command {
     public static func milliseconds(of payload: Bytes) -> UInt64 {
         guard hasTime(payload) else { return 0 }
         return payload[stamp].reversed().reduce(0) { $0 << 8 | UInt64($1) }
+    }
+
+    /// `omittedBytes` of an encoded command, without decoding it.
+    public static func omittedBytes(of payload: Bytes) -> Int {
+        guard hasTime(payload) else { return 0 }
+        let start: Int = stamp.upperBound + (payload[0] == version ? 0 : CommandOrigin.bytes)
+        guard start < payload.count, payload[start] == Tag.deltas.rawValue else { return 0 }
+        var reader = ByteReader(Bytes(payload[(start + 1)...].prefix(10)))
+        return min(Int(clamping: (try? reader.readVarint("omitted")) ?? 0), Limits.entryBytesMax)
     }
 
     private static func hasTime(_ payload: Bytes) -> Bool {
@@ -111,12 +126,26 @@ extension Command {
         if version == Self.versionWithOrigin {
             try reader.skip("command origin", count: CommandOrigin.bytes)
         }
-        self = try Self.read(from: &reader, mayBeStamped: true)
+        self = try Self.read(from: &reader, mayBeStamped: true, mayHaveDeltas: true)
         try reader.expectEnd("command")
     }
 
+    private static func readDeltas(from reader: inout ByteReader) throws(DecodingFailure) -> Command
+    {
+        let omitted: UInt64 = try reader.readVarint("length of the omitted values")
+        var deltas: [ValueDelta] = []
+        for _ in 0..<(try reader.readCount("deltas", bytesEach: 7)) {
+            deltas.append(try ValueDelta(reading: &reader))
+        }
+        let command = Command.deltas(deltas, try read(from: &reader, mayBeStamped: true))
+        guard !deltas.isEmpty, command.deltaPuts.count == deltas.count,
+            omitted == command.omittedBytes, omitted <= Limits.entryBytesMax
+        else { throw reader.failure("deltas", "they do not fit the command's guarded puts") }
+        return command
+    }
+
     private static func read(
-        from reader: inout ByteReader, mayBeStamped: Bool
+        from reader: inout ByteReader, mayBeStamped: Bool, mayHaveDeltas: Bool = false
     ) throws(DecodingFailure) -> Command {
         let tag = try reader.readByte("command tag")
         switch Tag(rawValue: tag) {
@@ -157,7 +186,8 @@ extension Command {
             let user = try reader.readCounted("user")
             let stamp = AuthStamp(user: user, version: try reader.readVarint("auth version"))
             return .stamped(stamp, try read(from: &reader, mayBeStamped: false))
-        case .nothing, .stamped, nil:
+        case .deltas where mayHaveDeltas: return try readDeltas(from: &reader)
+        case .nothing, .stamped, .deltas, nil:
             throw reader.failure("command tag", "\(tag) is not known")
         }
     }
@@ -175,6 +205,10 @@ extension Command {
             }
         case .membership(let blob): blob.count + 16
         case .stamped(let stamp, let command): command.encodedBytesEstimate + stamp.user.count + 8
+        case .deltas(let deltas, let command):
+            deltas.reduce(command.encodedBytesEstimate) {
+                $0 + $1.instructions.count + $1.paddingBytes + 24
+            }
         default: 64
         }
     }

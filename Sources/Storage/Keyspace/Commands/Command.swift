@@ -21,6 +21,8 @@ public enum Command: Sendable, Hashable {
     case auth(AuthChange)
     /// A command on behalf of a client, who has to have the right to it when it is applied.
     indirect case stamped(AuthStamp, Command)
+    /// A transaction or commit, on whoever's behalf, some of whose puts have deltas for values.
+    indirect case deltas([ValueDelta], Command)
     /// An entry that only moves the applied index.
     case nothing
 
@@ -42,9 +44,13 @@ public enum Command: Sendable, Hashable {
         }
     }
 
-    /// The command itself, on whoever's behalf.
+    /// The command itself, on whoever's behalf. A put that has a delta has an empty value in it.
     public var unstamped: Command {
-        if case .stamped(_, let command) = self { command } else { self }
+        switch self {
+        case .stamped(_, let command): command
+        case .deltas(_, let command): command.unstamped
+        default: self
+        }
     }
 }
 

@@ -55,7 +55,9 @@ package struct SparePolicy: Sendable {
 
     /// About how many pages a transaction takes. If that is too few, the file grows by the rest.
     package static func demand(of batch: [AppliedEntry], isCompacting: Bool) -> Int {
-        let bytes: Int = batch.reduce(0) { $0 + Self.bytes(of: $1.command.unstamped) }
+        let bytes: Int = batch.reduce(0) {
+            $0 + Self.bytes(of: $1.command.unstamped) + $1.command.omittedBytes
+        }
         // The paths from the roots come first, and the pages of records may be half empty.
         return (isCompacting || batch.isEmpty ? 64 : 12) + bytes / 2048
     }

@@ -7,8 +7,10 @@ public struct ClusterVersion: Sendable, Hashable, Comparable, CustomStringConver
     static var unknown: ClusterVersion { ClusterVersion(rawValue: 0) }
     /// What every cluster begins with.
     public static var initial: ClusterVersion { ClusterVersion(rawValue: 4) }
+    /// Entries may have deltas in place of values.
+    public static var entryDeltas: ClusterVersion { ClusterVersion(rawValue: 8) }
     /// The highest that this program supports.
-    public static var newest: ClusterVersion { ClusterVersion(rawValue: 4) }
+    public static var newest: ClusterVersion { entryDeltas }
 
     /// The oldest release that this one runs beside, in a store or in a cluster of hosts.
     public static var oldestPeer: ClusterVersion { ClusterVersion(rawValue: 7) }

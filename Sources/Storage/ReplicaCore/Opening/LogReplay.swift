@@ -80,7 +80,9 @@ struct LogReplay {
     }
 
     /// Small ones are work as well.
-    private static func size(_ entry: Entry) -> Int { entry.payload.count + 256 }
+    private static func size(_ entry: Entry) -> Int {
+        entry.payload.count + Command.omittedBytes(of: entry.payload) + 256
+    }
 
     private mutating func cut(behind index: UInt64) {
         while let last = waiting.last, last.index > index {

@@ -44,6 +44,8 @@ public enum ReplicaInput: Sendable {
 
 public struct PendingWrite: Sendable {
     public var payload: Bytes
+    /// What the payload encodes, until the core has looked for deltas in it.
+    public var command: Command?
     public var deadline: MonotonicTime
     private let completion: @Sendable (Result<CommandResult, StoreError>) -> Void
     private let metrics: ReplicaMetrics?

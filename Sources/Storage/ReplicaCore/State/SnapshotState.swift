@@ -14,6 +14,8 @@ struct SnapshotState {
     var dataBytes: UInt64?
     /// Made since the last one.
     var changes = 0
+    /// What the deltas since the last one stand for, which a rebuild writes too.
+    var omittedBytes: UInt64 = 0
     var isSaving = false
     /// Of files that are there, rising: the log gets each once what stands before it is archived,
     /// and keeps that so long.
@@ -37,7 +39,7 @@ struct SnapshotState {
         isSaving = true
         logBytesAtLast = logBytes
         dataBytes = nil
-        changes = 0
+        (changes, omittedBytes) = (0, 0)
     }
 
     /// A file is in place and synced.

@@ -1,0 +1,55 @@
+import Basics
+
+extension Keyspace {
+    /// The command with deltas in place of the values that are similar to those they replace. Nil
+    /// if there are none, as when this replica has another revision of their keys.
+    public func shortened(_ command: Command, valueBytesMin: Int) -> Command? {
+        let puts: [GuardedPut] = command.guardedPuts.filter { $0.value.count >= valueBytesMin }
+        guard !puts.isEmpty else { return nil }
+        // Damage is noted by the read, and the whole values do as well.
+        let found: [ValueDelta]? = try? readers.read { view throws(KeyspaceError) in
+            var deltas: [ValueDelta] = []
+            for put in puts {
+                guard let entry: IndexEntry = try view.indexed(put.key),
+                    entry.revision == put.baseRevision || Mutant.isOn(.deltaFromOtherRevision),
+                    entry.valueBytes > 0, entry.valueBytes / 4 <= put.value.count,
+                    let delta = ValueDelta(put, from: try view.value(of: entry))
+                else { continue }
+                deltas.append(delta)
+            }
+            return deltas
+        }
+        guard let deltas = found, !deltas.isEmpty else { return nil }
+        return .deltas(deltas, command.replacing(deltas.map { ($0.position, []) }))
+    }
+}
+
+extension Applier {
+    /// Builds the values of a command with deltas, and applies it.
+    ///
+    /// A wrong checksum means that this member or the proposer has diverged. The command is then
+    /// refused, so that one wrong member cannot stop the others, and the hashes tell which it is.
+    mutating func applyDeltas(_ command: Command) throws(KeyspaceError) -> CommandResult {
+        var values: [(position: Int, value: Bytes)] = []
+        for (delta, put) in command.deltaPuts {
+            guard let entry: IndexEntry = try view.current(put.key),
+                entry.revision == put.baseRevision || Mutant.isOn(.deltaBeforeGuard)
+            else {
+                // The guard fails, so no put takes place.
+                return try apply(command.replacing([]))
+            }
+            let base: Bytes = entry.valueBytes > 0 ? try view.value(of: entry) : []
+            guard let value: Bytes = delta.applied(to: base) else {
+                return command.refused(.otherBase)
+            }
+            values.append((put.position, value))
+            if values.count == 1, events.loadsPrevious { lastBase = (entry.position, base) }
+        }
+        return try apply(command.replacing(values))
+    }
+}
+
+extension StoreError {
+    package static let otherBase = StoreError(
+        .unavailable, "martlet: the members differ in the value that this write replaces")
+}
