@@ -276,8 +276,8 @@ def check_arguments(arguments: argparse.Namespace) -> None:
         sys.exit("--scale must be above 0")
     if arguments.row and not is_sustained(arguments):
         sys.exit("--row needs --only sustained")
-    if arguments.record and (arguments.scale != 1 or arguments.row):
-        sys.exit("--scale and --row are for trying out: their figures are not recorded")
+    if arguments.record and arguments.scale != 1:
+        sys.exit("--scale is for trying out: its figures are not recorded")
     if arguments.record and is_sustained(arguments) and not etcd_version().startswith("3.6."):
         sys.exit("the sustained rows are recorded beside etcd 3.6; set MARTLET_TEST_ETCD_FOLDER")
 
@@ -303,7 +303,10 @@ def run(arguments):
         print(*lines, sep="\n", flush=True)
         # At once: what a later section breaks off with does not take this one along.
         if arguments.record:
-            record(table, {section: lines}, sys.argv[2:], markdown=view.markdown)
+            words = [word for word in sys.argv[2:]
+                     if not word.startswith("--row") and word not in arguments.row]
+            record(table, {section: lines}, words, markdown=view.markdown,
+                   is_part=bool(plan.rows))
     if arguments.csv:
         table.write(arguments.csv)
 

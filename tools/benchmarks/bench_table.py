@@ -162,10 +162,11 @@ class Table:
                                              number, f"{one.value:.6g}", cpu])
 
 
-def record(table, lines, arguments, folder=FOLDER, markdown=Table.markdown):
-    """Sections of this run; the others stay as they were recorded last. `lines` is by section."""
+def record(table, lines, arguments, folder=FOLDER, markdown=Table.markdown, is_part=False):
+    """Sections of this run; the others stay as they were recorded last. `lines` is by section.
+    If the run `is_part` of its sections, their other rows stay too."""
     every = Table()
-    every.read(folder / "store.csv", without=lines)
+    every.read(folder / "store.csv", without=[] if is_part else lines)
     every.rows |= {name: row for name, row in table.rows.items() if row.section in lines}
     every.write(folder / "store.csv")
     path = folder / "store.md"
@@ -173,7 +174,8 @@ def record(table, lines, arguments, folder=FOLDER, markdown=Table.markdown):
     words = [word for word in arguments if word != "--only" and word not in SECTIONS]
     for section, said in lines.items():
         command = " ".join(["tools/bench store", *words, "--only", section])
-        entry = f"`{command}`, {os.cpu_count()} cores, {said[0]}:\n\n{markdown(table, section)}"
+        entry = f"`{command}`, {os.cpu_count()} cores, {said[0]}:\n\n"
+        entry += markdown(every if is_part else table, section)
         begin, end = f"<!-- tools/bench store --only {section} -->\n", "<!-- end -->\n"
         before, rest = text.split(begin, 1)
         text = before + begin + entry + end + rest.split(end, 1)[1]

@@ -149,6 +149,21 @@ class ReportTests(unittest.TestCase):
         for section in SUSTAINED:
             self.assertIn(report.markdown(saved, section), text)
 
+    def test_a_row_is_recorded_beside_the_earlier_ones(self):
+        folder, part = scratch(self), Table()
+        for name in "store.md", "store.csv":
+            shutil.copy(ROOT / "docs/performance" / name, folder)
+        part.section = "sustained"
+        for kind in "martlet", "etcd":
+            report.add(part, kind, LOADS[1].name, dict.fromkeys(COLUMNS, 77), has_goals=True)
+        with mock.patch("bench_table.plot"):
+            for table, is_part in (self.table("sustained"), False), (part, True):
+                record(table, {"sustained": ["conditions"]}, [], folder, report.markdown, is_part)
+        text = (folder / "store.md").read_text()
+        self.assertIn(f"| {LOADS[0].name} | 10 / 10", text)
+        self.assertIn(f"| {LOADS[1].name} | 77 / 77", text)
+        self.assertNotIn(f"| {LOADS[1].name} | 20 / 10", text)
+
     def test_the_sustained_rows_run_only_when_they_are_named(self):
         self.assertFalse(bench_etcd.is_sustained(mock.Mock(only=None)))
         self.assertTrue(bench_etcd.is_sustained(mock.Mock(only=["gap", "sustained"])))
@@ -255,8 +270,8 @@ class CommandTests(unittest.TestCase):
             [sys.executable, ROOT / "tools/bench", "store", "--only=sustained", *arguments],
             capture_output=True, text=True, env=BENCH_ENVIRONMENT)
 
-    def test_a_part_of_the_rows_is_not_recorded(self):
-        self.assertIn("not recorded", self.bench("--row=8 KiB", "--record").stderr)
+    def test_a_smaller_store_is_not_recorded(self):
+        self.assertIn("not recorded", self.bench("--scale=0.5", "--record").stderr)
 
     @unittest.skipIf(missing_peer(), missing_peer())
     @unittest.skipUnless(os.geteuid() == 0 and shutil.which("perf"), "needs root and perf")
