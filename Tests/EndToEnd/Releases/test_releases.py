@@ -175,11 +175,11 @@ class Release05Tests(Release03Tests):
             "standard-kubelet-port": "true"})
 
     def test_a_start_without_flags_keeps_the_settings(self):
-        """It also keeps the environment, the seals and the cluster version."""
+        """It also keeps the environment and the seals, and raises the cluster version."""
         directory = FOLDER / "cluster"
         remembered = json.loads((directory / "flags.json").read_text())["environment"]
-        files = [directory / f"replica-{number}/{name}" for number in (1, 2, 3)
-                 for name in ("keyspace/data.mdb", "cluster-version")]
+        replicas = [directory / f"replica-{number}" for number in (1, 2, 3)]
+        files = [replica / "keyspace/data.mdb" for replica in replicas]
         opened = [self.enterContext(file.open("rb")) for file in files]
         shell = {name: value for name, value in os.environ.items() if name not in remembered}
         self.start(**{**shell, "PATH": "/usr/bin"})
@@ -187,9 +187,13 @@ class Release05Tests(Release03Tests):
         variables = pathlib.Path(f"/proc/{pid}/environ").read_text().split("\0")
         remembered["PATH"] = ":".join(dict.fromkeys(remembered["PATH"].split(":")))
         self.assertEqual({"=".join(pair) for pair in remembered.items()} - set(variables), set())
-        # A replica that rejected its seal or its cluster version would have made a new file.
+        # A replica that rejected its seal would have made a new file.
         self.assertEqual([file.stat().st_ino for file in files],
                          [os.fstat(file.fileno()).st_ino for file in opened])
+        for replica in replicas:
+            wait_for("version 0.8", lambda replica=replica:
+                     (replica / "cluster-version").read_bytes()[4:] == bytes([8, 0]))
+            self.assertNotIn("taken from its members", (replica / "server.log").read_text())
 
 
 class Release06Tests(Release05Tests):
