@@ -50,7 +50,9 @@ extension Simulation {
 
     func drawRequest(_ client: Int) -> ClientRequest {
         if editsValues, random.chance(1, in: 3), let seen = drawSeen(client) {
-            return .command(drawEdit(of: seen))
+            // The newest value, which the replica that is asked may not have yet.
+            let newest: KeyValue? = random.chance(2, in: 3) ? committed.model.find(seen.key) : nil
+            return .command(drawEdit(of: newest ?? seen))
         }
         if scenario.isOfLeases, random.chance(1, in: 2), let lease = drawLease(client) {
             return .keepAlive(lease)
