@@ -26,8 +26,6 @@ extension NodeAgent {
             namespace = try await access(for: pod).get(
                 ResourceKind.namespace.key(namespace: "", name: pod.namespace))
         } catch {
-            // Older servers let no node read a Namespace.
-            if fields.isEmpty, error.code == .permissionDenied { return }
             throw RuntimeError(
                 "CreateContainerConfigError",
                 "\(problem); cannot read the namespace's Pod Security level: \(error.message)")
