@@ -169,20 +169,20 @@ let modules: [Target] = [
     module("Storage/LMDB", "Basics CLMDB"),
     // Revisioned keys on that B-tree.
     module("Storage/Keyspace", "CZlib CZstd Disks LMDB Store HeapModule"),
-    // Reads, checks and salvages keyspace files and snapshots from outside a replica.
-    module("Storage/KeyspaceInspection", "Keyspace"),
     // Consensus, as a pure state machine.
     module("Storage/Raft", "Basics"),
     // The segmented log on disk.
     module("Storage/WriteAheadLog", "Raft"),
     // A replica without threads, sockets or clock.
     module("Storage/ReplicaCore", "Keyspace Watchdog WriteAheadLog"),
+    // Reads, checks and salvages keyspace files and snapshots from outside a replica.
+    module("Storage/KeyspaceInspection", "ReplicaCore"),
     // Threads and peer transport around that core.
     module("Storage/Replica", "HTTP ReplicaCore Logging NIOCore NIOPosix NIOSSL NIOTLS"),
     // The store protocol on a replica in this process.
     module("Storage/LocalStore", "Replica"),
     // The files that a store is recovered from.
-    module("Storage/Backup", "Documents KeyspaceInspection WriteAheadLog"),
+    module("Storage/Backup", "Documents KeyspaceInspection"),
     // The format of etcd's database file.
     module("Etcd/Bolt", "Basics"),
     // The services of etcd over a `Store`.
@@ -437,7 +437,7 @@ let tools: [Target] = [
     library("fuzz/Simulator", "Documents ReplicaCore"),
     library("fuzz/ClusterSimulator", "Planning"),
     program("fuzz/cluster-fuzz", "CJemalloc ClusterSimulator ArgumentParser", standalone),
-    library("fuzz/Targets", "Backup Bolt EtcdMessages ReplicaCore", name: "FuzzTargets"),
+    library("fuzz/Targets", "Backup Bolt EtcdMessages", name: "FuzzTargets"),
     program("fuzz/crash-images", "CRecorder ReplicaCore"),
     program("fuzz/raft-fuzz", "CJemalloc Simulator ArgumentParser", standalone),
     program("tools/programs/json-bench", "CJemalloc ObjectCache"),
@@ -513,7 +513,7 @@ let unitTests: [Target] = [
     tests("Raft", "Raft"),
     tests("Reconciling", "Reconciling"),
     tests("Restoring", "Restoring TestSupport"),
-    tests("ReplicaCore", "KeyspaceInspection ReplicaCore TestSupport"),
+    tests("ReplicaCore", "KeyspaceInspection TestSupport"),
     tests("Replica", "LocalStore PKI TestSupport NIOCore NIOPosix"),
     tests("Rewinding", "Rewinding"),
     tests("Sandbox", "MartletTesting Planning"),

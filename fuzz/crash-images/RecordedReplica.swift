@@ -10,6 +10,7 @@ import WriteAheadLog
 /// clock that counts rounds.
 final class RecordedReplica {
     static let clusterID: UInt64 = 0xc1
+    private static let plantedDamage: String = "a read met damage"
 
     let directory: ReplicaDirectory
     private let environment: RecordedEnvironment
@@ -21,13 +22,24 @@ final class RecordedReplica {
         settings.logSegmentBytes = 65_536
         settings.snapshotLogBytes = 100_000
         (settings.keyspace.packing, settings.keyspace.servesHistoryOnCaller) = (.eager, true)
+        // Commits are due by size and by time, and the larger batches take several transactions.
+        (settings.keyspace.buffer.commitBytes, settings.commitMilliseconds) = (40_000, 500)
+        settings.keyspace.buffer.changeBytesMax = 24_000
+        let notices = Locked<[String]>([])
+        settings.notice = { text in notices.withLock { $0.append(text) } }
         let opened = try ReplicaOpening(settings).open()
+        // A rebuild would hide that a commit was not atomic.
+        if let torn: String = notices.withLock({
+            $0.first { $0.contains(" is damaged (") && !$0.contains(Self.plantedDamage) }
+        }) {
+            throw ReplicaFailure(nil, torn)
+        }
         // One with peers goes on without what damage took. A power cut takes nothing that counts.
         guard opened.initial.lost == nil else {
             throw ReplicaFailure(nil, "the log is taken for damaged")
         }
         directory = opened.directory
-        environment = RecordedEnvironment(opened.log, opened.directory)
+        environment = RecordedEnvironment(opened.log, opened.directory, settings.keyspace)
         now = MonotonicTime(nanoseconds: 1_000_000_000)
         core = ReplicaCore(settings, opened, environment: environment, now: now)
         try core.begin()
@@ -85,21 +97,6 @@ final class RecordedReplica {
         do { try copy.finish() } catch { throw ReplicaFailure(error) }
     }
 
-    /// Frees pages, and lets the keyspace set them aside as it does when it has been quiet.
-    func takeSpares() throws(ReplicaFailure) {
-        guard let keyspace else { throw ReplicaFailure(nil, "there is no keyspace") }
-        do throws(KeyspaceError) {
-            // LMDB reuses a page two commits after it was freed.
-            for value in [Bytes(repeating: 1, count: 300_000), [1], [2], nil] {
-                try keyspace.setMeta("ballast", value)
-            }
-            for _ in 0..<400 where keyspace.sparePages == 0 { try keyspace.spareStep() }
-        } catch {
-            throw ReplicaFailure(error)
-        }
-        guard keyspace.sparePages > 0 else { throw ReplicaFailure(nil, "no page became a spare") }
-    }
-
     func stop() throws(ReplicaFailure) { try core.stop() }
 
     func abandon() { core.abandon() }
@@ -107,7 +104,7 @@ final class RecordedReplica {
     /// The end after a read met damage in the keyspace file: the next start builds it anew.
     func abandonDamaged() {
         core.abandon()
-        _ = directory.noteDamage(of: ReplicaFailure(KeyspaceError(.corrupt, "a read met damage")))
+        _ = directory.noteDamage(of: ReplicaFailure(KeyspaceError(.corrupt, Self.plantedDamage)))
     }
 
     /// The end after the hashes of the cluster's states were compared: the next start knows that
@@ -125,7 +122,10 @@ private final class RecordedEnvironment: ReplicaEnvironment, @unchecked Sendable
     private let writeAheadLog: WriteAheadLog
     private let directory: ReplicaDirectory
     private var waiting: [LogWork] = []
+    private let options: Keyspace.Options
     private var snapshotWanted: Keyspace?
+    /// A commit is written a round after it began, so that entries are applied meanwhile.
+    private var commit: (keyspace: Keyspace, isDue: Bool)?
     private var inputs: [ReplicaInput] = []
     private(set) var keyspace: Keyspace?
     private(set) var joinToken: UInt64 = 0
@@ -135,7 +135,8 @@ private final class RecordedEnvironment: ReplicaEnvironment, @unchecked Sendable
     private(set) var isOutOfService: Bool = false
     var isDiskFull: Bool = false
 
-    init(_ log: WriteAheadLog, _ directory: ReplicaDirectory) {
+    init(_ log: WriteAheadLog, _ directory: ReplicaDirectory, _ options: Keyspace.Options) {
+        self.options = options
         writeAheadLog = log
         self.directory = directory
     }
@@ -160,17 +161,30 @@ private final class RecordedEnvironment: ReplicaEnvironment, @unchecked Sendable
         } catch {
             throw ReplicaFailure(wrapping: error)
         }
+        finishCommitIfDue()
         guard let wanted = snapshotWanted else { return }
         snapshotWanted = nil
         do throws(KeyspaceError) {
             let stream = try wanted.snapshot(clusterID: RecordedReplica.clusterID)
-            let path = directory.snapshot(index: stream.header.index)
-            inputs.append(.snapshotSaved(.success(try SnapshotFile.save(stream, to: path))))
+            inputs.append(.snapshotSaved(.success(try directory.save(stream, of: wanted))))
         } catch {
             inputs.append(.snapshotSaved(.failure(error)))
         }
     }
 
+    private func finishCommitIfDue() {
+        guard let (keyspace, isDue) = commit else { return }
+        commit = isDue ? nil : (keyspace, true)
+        guard isDue else { return }
+        do throws(KeyspaceError) {
+            try keyspace.finishCommit()
+            inputs.append(.committed(nil))
+        } catch {
+            inputs.append(.committed(error))
+        }
+    }
+
+    func finishCommit(of keyspace: Keyspace) { commit = (keyspace, false) }
     func log(_ work: LogWork) {
         if case .install(let mark) = work { hasKeptLog = !mark.isInstalled }
         waiting.append(work)
@@ -203,7 +217,7 @@ private final class RecordedEnvironment: ReplicaEnvironment, @unchecked Sendable
         bySnapshot path: String, memberID: UInt64
     ) throws(ReplicaFailure) -> Keyspace {
         try directory.replaceKeyspace(
-            bySnapshot: path, identity(memberID, isJoining: false), options: Keyspace.Options())
+            bySnapshot: path, identity(memberID, isJoining: false), options: options)
     }
     func removeSnapshot(_ path: String) throws(ReplicaFailure) { try FileSystem.remove(path) }
     func removeSnapshot(ofEntry index: UInt64) throws(ReplicaFailure) {
@@ -225,9 +239,6 @@ private final class RecordedEnvironment: ReplicaEnvironment, @unchecked Sendable
     }
     func noteDivergence(_ reason: String) throws(ReplicaFailure) {
         try directory.noteDivergence(reason)
-    }
-    func closeCleanly(_ keyspace: Keyspace) throws(ReplicaFailure) {
-        try directory.closeCleanly(keyspace)
     }
     func publish(_ status: ReplicaStatus) { self.status = status }
     func publish(isOutOfService: Bool) { self.isOutOfService = isOutOfService }

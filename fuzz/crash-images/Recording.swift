@@ -81,11 +81,16 @@ struct Recording {
         return (node(names.dropLast().joined(separator: "/")), names[names.count - 1])
     }
 
-    /// Sectors of the log and of small files whose fate is open; those of the keyspace file, which
-    /// is never synced while it is used, are too many to try them all.
+    /// Whether the keyspace's file has writes that are not synced.
+    var isInCommit: Bool { root.child("keyspace")?.child("data.mdb")?.dirty.isEmpty == false }
+
+    /// Sectors of the log and of small files whose fate is open. Those of a commit are too many to
+    /// try them all, and the note of the applied entry is always open.
     func openSectors(_ node: DiskNode? = nil, name: String = "") -> Int {
         let node = node ?? root
-        guard node.isDirectory else { return name == "data.mdb" ? 0 : node.dirty.count }
+        guard node.isDirectory else {
+            return ["data.mdb", "applied"].contains(name) ? 0 : node.dirty.count
+        }
         var all = Choice(random: SeededRandom(seed: 0))
         return node.survivors(&all).reduce(0) { $0 + openSectors($1.node, name: $1.name) }
     }

@@ -1,5 +1,6 @@
 import Basics
 import Keyspace
+import Raft
 import ReplicaCore
 
 /// What the recorded replica is asked to do, and what the store must hold after each write.
@@ -7,8 +8,6 @@ struct Workload {
     /// Values by key after the first n writes.
     private(set) var states: [[String: Bytes]] = [[:]]
     private(set) var commands: [Command] = []
-    /// The positions in the last recording at which a file with spare pages was closed.
-    private(set) var stopsWithSpares: [Int] = []
     private var random: SeededRandom
 
     init(seed: UInt64, writes: Int) {
@@ -39,15 +38,10 @@ struct Workload {
     }
 
     /// Writes in batches of one to eight; now and then the replica is disturbed, defragments its
-    /// file, stops cleanly, is killed, loses power, finds its keyspace damaged or, in a cluster,
-    /// wrong, and starts again.
-    ///
-    /// - Parameter boot: a file with the boot id.
-    mutating func run(
-        _ writer: any Writer, in directory: String, boot: String
-    ) throws(ReplicaFailure) {
+    /// file, stops cleanly, is killed, finds its keyspace damaged or, in a cluster, wrong, and
+    /// starts again.
+    mutating func run(_ writer: any Writer, in directory: String) throws(ReplicaFailure) {
         var replica = try writer.start(in: directory, acknowledged: 0)
-        stopsWithSpares = []
         var (done, batches) = (0, 0)
         while done < commands.count {
             let last = min(commands.count, done + 1 + random.below(8))
@@ -62,17 +56,10 @@ struct Workload {
             let isWrong = try batches % 8 == 3 ? writer.abandonWrong(replica) : false
             switch random.below(24) {
             case _ where isWrong: break
-            // Only a file that was closed cleanly is used after a power cut.
-            case _ where batches % 16 == 4:
-                try replica.takeSpares()
-                try replica.stop()
-                stopsWithSpares.append(Recording().count)
-            case 0: try replica.stop()
-            case 1: replica.abandon()
-            case 2:
-                replica.abandon()
-                try FileSystem.replace(boot, Bytes("boot-\(done)\n".utf8))
-            case 3: replica.abandonDamaged()
+            case 0, 1: try replica.stop()
+            case 2, 3: replica.abandon()
+            // A replica with peers would ask them for a snapshot, and give up its log.
+            case 4 where replica.raft?.isOnlyVoter == true: replica.abandonDamaged()
             default: continue
             }
             replica = try writer.start(in: directory, acknowledged: done)

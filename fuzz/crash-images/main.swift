@@ -22,7 +22,8 @@ struct CrashImages {
     private var operations = 0
     private var tried = 0
     private var exhaustive = 0
-    private var withSpares: Int = 0
+    private var duringCommits: Int = 0
+    private var rolledBack: Int = 0
     private var lost = 0
     private var unopenable = 0
 
@@ -49,7 +50,6 @@ struct CrashImages {
 
     mutating func run() throws(ReplicaFailure) -> Int32 {
         try FileSystem.makeDirectory(directory)
-        unsafe setenv("MARTLET_BOOT_ID_FILE", directory + "/boot", 1)
         var workload = Workload(seed: seed, writes: writes)
         let client = Client(workload.commands, seed: seed)
         try record(client, &workload)
@@ -63,10 +63,14 @@ struct CrashImages {
                 + " to \(client.scene) and to \(leader.scene), whose state was wrong"
                 + " \(leader.wrongStates.count) times"
                 + " (\(exhaustive) of all subsets of few sectors,"
-                + " \(withSpares) opened with spare pages), seed \(seed):"
+                + " \(duringCommits) during a commit, \(rolledBack) within a large change), seed \(seed):"
                 + " \(lost) lost, \(unopenable) unopenable")
         guard !leader.wrongStates.isEmpty else {
             say("no wrong state was recorded: it takes more writes")
+            return 1
+        }
+        guard duringCommits > 0, rolledBack > 0 else {
+            say("no power cut met a commit or a large change: it takes more writes or images")
             return 1
         }
         return lost + unopenable == 0 ? 0 : 1
@@ -75,18 +79,15 @@ struct CrashImages {
     private func record(
         _ writer: any Writer, _ workload: inout Workload
     ) throws(ReplicaFailure) {
-        let (path, boot) = (directory + "/run", directory + "/boot")
+        let path = directory + "/run"
         try FileSystem.makeDirectory(path)
-        try FileSystem.replace(boot, Bytes("first\n".utf8))
         unsafe recorder_start(path)
-        try workload.run(writer, in: path, boot: boot)
+        try workload.run(writer, in: path)
         recorder_stop()
         var recording = Recording()
         while recording.position < recording.count { recording.advance() }
         try recording.root.check(against: path)
         Self.removeAll(path)
-        // A power cut: the machine starts anew.
-        try FileSystem.replace(boot, Bytes("last\n".utf8))
     }
 
     /// - Parameter imagesMax: how many there are to be in the end, with those tried before.
@@ -110,10 +111,7 @@ struct CrashImages {
             // As many by chance as bring the whole to what was asked for.
             let left = max(0, imagesMax - tried)
             let rest = recording.count - recording.position + 1
-            let isNearStop: Bool = workload.stopsWithSpares.contains {
-                abs($0 - recording.position) <= 4
-            }
-            for _ in 0..<max((left + rest - 1) / rest, isNearStop ? 1 : 0) {
+            for _ in 0..<(left + rest - 1) / rest {
                 let choice = Choice(random: SeededRandom(seed: random.next()))
                 try tryOne(recording, writer, workload, choice)
             }
@@ -128,13 +126,14 @@ struct CrashImages {
         Self.removeAll(path)
         var choice = choice
         try lay(recording.root, at: path, &choice)
+        if recording.isInCommit { duringCommits += 1 }
+        if (try? UnfinishedChange.exists(in: path + "/keyspace")) == true { rolledBack += 1 }
         do throws(ReplicaFailure) {
             let replica = try writer.start(in: path, acknowledged: recording.acknowledged)
             defer { replica.abandon() }
             guard let keyspace = replica.keyspace else {
                 throw ReplicaFailure(nil, "there is no keyspace")
             }
-            if keyspace.sparePages > 0 { withSpares += 1 }
             if let reason = workload.check(keyspace, acknowledged: recording.acknowledged)
                 ?? writer.check(replica, acknowledged: recording.acknowledged)
             {

@@ -122,11 +122,12 @@ public struct Recovery: Sendable {
     ) throws(KeyspaceError) -> String? {
         let place = replica + "/keyspace"
         guard FolderContent.exists(place + "/" + Keyspace.fileName) else { return "is missing" }
-        guard try BootMark.isTrusted(directory: place) else {
-            return "was open when the machine stopped"
+        if let damage: String = try KeyspaceMark.read(directory: place)?.damage {
+            return "is damaged (\(damage))"
         }
+        try UnfinishedChange.rollBack(in: place)
         guard try KeyspaceAudit.run(directory: place) != .empty else { return "is empty" }
-        let inspector = try KeyspaceInspector(directory: place)
+        let inspector = try KeyspaceInspector(directory: place, replica: replica)
         let header = try SnapshotFile.save(
             inspector.snapshot(clusterID: log.clusterID), to: path)
         if let first = log.entries.first, first.index > header.index + 1 {

@@ -37,17 +37,20 @@ public struct Defragmentation: Sendable {
             return backlog ?? Backlog()
         }
         try copy.replay(taken)
+        try copy.sync()
         return taken.bytes <= Self.finalBytesMax
     }
 
     /// Applies the rest, and puts the copy in the file's place.
     public func finish() throws(KeyspaceError) {
+        // Waits for a commit that is under way now, and not while `apply` waits too.
+        try keyspace.finishCommit()
         try keyspace.backlog.withLock { backlog throws(KeyspaceError) in
             if !Mutant.isOn(.defragmentDropsBacklog) { try copy.replay(backlog ?? Backlog()) }
             backlog = nil
+            // The log may let go of whatever the old file has, so the new one must have it durably.
+            try copy.sync()
             try keyspace.adopt(copy)
-        }
-        try Keyspace.onFiles { () throws(FileError) in try Files.sync(directory: keyspace.directory)
         }
     }
 
@@ -79,7 +82,7 @@ extension Keyspace {
 
     /// The first step of `defragment(in:)`. The caller ends what it gets.
     public func beginDefragmenting(in scratch: String) throws(KeyspaceError) -> Defragmentation {
-        guard let old: Environment = readers.environment else { throw .closed }
+        guard let old: Environment = readers.withFile({ $0.environment }) else { throw .closed }
         Files.remove(scratch)
         do throws(KeyspaceError) {
             return Defragmentation(
@@ -99,18 +102,17 @@ extension Keyspace {
     {
         try Self.onFiles { () throws(FileError) in try Files.makeDirectory(scratch, mode: 0o700) }
         backlog.withLock { $0 = Backlog() }
-        // The copy would keep them. None are taken while there is a backlog.
-        try releaseAllSpares(in: old)
+        // The backlog begins behind the buffer.
+        if options.buffer.defersCommits { try sync() }
         try lmdb { () throws(LMDBError) in try old.copy(to: scratch) }
         var own = Options()
-        (own.mapBytes, own.inMapBytesMax) = (options.mapBytes, options.inMapBytesMax)
+        (own.mapBytes, own.buffer) = (options.mapBytes, options.buffer)
         own.servesHistoryOnCaller = true
         let copy: Keyspace = try Keyspace.open(directory: scratch, options: own)
 
         guard copy.fileBytesMax == fileBytesMax else {
             throw KeyspaceError(.noSpace, "there is no address space for a second keyspace file")
         }
-        try copy.sync()
         return copy
     }
 
@@ -124,11 +126,15 @@ extension Keyspace {
     /// No entry may be applied during this call.
     fileprivate func adopt(_ copy: Keyspace) throws(KeyspaceError) {
         let isSame: Bool = copy.state == state && copy.hash == hash
-        guard let environment = copy.readers.environment,
+        guard let environment = copy.readers.withFile({ $0.environment }),
             isSame || Mutant.isOn(.defragmentDropsBacklog),
             copy.readers.tables.all == readers.tables.all
         else { throw KeyspaceError(.inputOutput, "the copy differs from the keyspace") }
-        try readers.replace(by: environment) { () throws(KeyspaceError) in
+        // The two may differ in how far they have removed what is compacted.
+        let adopted: StoredState = copy.stored.withLock { $0 }
+        let file = BufferedFile(
+            environment, path: "\(directory)/\(Self.fileName)", adopted, options)
+        try readers.replace(by: file) { () throws(KeyspaceError) in
             // The lock file first: one that nobody holds is set up anew, whatever file it meets.
             for name in ["lock.mdb", Self.fileName] {
                 try Self.onFiles { () throws(FileError) in
@@ -136,9 +142,12 @@ extension Keyspace {
                 }
             }
         }
-        // The two may differ in how far they have removed what is compacted.
-        let adopted: StoredState = copy.stored.withLock { $0 }
         stored.withLock { $0 = adopted }
+        do throws(KeyspaceError) { try Files.syncDirectory(directory) } catch {
+            // A power cut could bring the old file back, without the commits that follow.
+            file.fail(error)
+            throw error
+        }
         compactionWaiters.reached(adopted.compactDone)
     }
 

@@ -47,15 +47,13 @@ extension Keyspace {
         var settings = Environment.Options()
         settings.mapBytes = options.mapBytes
         defer { options.mapBytes = settings.mapBytes }
-        settings.inMapBytesMax = options.inMapBytesMax
+        settings.skipsSync = !options.buffer.defersCommits
         settings.isReadOnly = isReadOnly
-        // Of addresses, and of what a file may be long.
-        let codes = [ENOMEM, EFBIG]
         while true {
             do throws(LMDBError) {
                 return try Environment(path: directory, options: settings)
             } catch {
-                guard codes.contains(error.code), settings.mapBytes > 1 << 30 else { throw error }
+                guard error.code == ENOMEM, settings.mapBytes > 1 << 30 else { throw error }
                 settings.mapBytes /= 4
             }
         }
@@ -69,8 +67,7 @@ extension Keyspace {
     ) throws(KeyspaceError) -> StoredState {
         let view = unsafe transaction.view
         let name = Bytes(StoredState.name.utf8)
-        let applier = unsafe Applier(
-            transaction.changes, tables, StoredState())
+        let applier = unsafe Applier(LayeredChanges(transaction.changes), tables, StoredState())
         if let bytes = try applier.view.get(name, in: tables.meta) {
             let stored = try StoredState(decoding: bytes)
             // All of them were made before the state: a damaged name hides one.
@@ -93,13 +90,12 @@ extension Keyspace {
         try applier.storeState()
         return applier.stored
     }
+}
 
-    static func loadAuth(
-        _ transaction: borrowing WriteTransaction, _ tables: Tables
-    ) throws(KeyspaceError) -> AuthSnapshot {
-        let applier = unsafe Applier(
-            transaction.changes, tables, StoredState())
-        guard let blob = try applier.view.blob(authName), !Mutant.isOn(.usersForgotten) else {
+extension StateView {
+    /// Who may do what.
+    func auth() throws(KeyspaceError) -> AuthSnapshot {
+        guard let blob = try blob(Keyspace.authName), !Mutant.isOn(.usersForgotten) else {
             return .initial
         }
         do throws(DecodingFailure) {

@@ -1,4 +1,5 @@
 public import Basics
+import Host
 import LMDB
 
 /// The replicated state: every key with its history, leases, and what watchers follow.
@@ -9,8 +10,8 @@ public final class Keyspace: Sendable {
     public struct Options: Sendable {
         /// Address space for the file, and so its largest size.
         public var mapBytes = AddressSpace.mapBytes
-        /// A larger file is not changed in its map: `Environment.Options`.
-        public var inMapBytesMax = Int.max
+        /// What waits in memory for the file.
+        public var buffer: BufferRules = BufferRules()
         /// Recent events kept in memory for watchers; older ones are read from the file.
         public var recentEventBytesMax = 8 << 20
         /// A watcher that takes pages gets a `LargeCommit` if a commit has more than this for it.
@@ -24,8 +25,6 @@ public final class Keyspace: Sendable {
         /// Whether watchers that fell behind are served, and chunks packed, on the caller's thread
         /// instead of on one of their own: for the simulator, which has one thread.
         public var servesHistoryOnCaller = false
-        /// Whether crashes of the process count against the file: `CrashCount`.
-        public var countsCrashes = false
         /// Called once, on the thread that met it, when something stored turns out to be damaged.
         /// The keyspace has to be rebuilt; until then what is intact can be read.
         public var onDamage: @Sendable (KeyspaceError) -> Void = { _ in }
@@ -79,25 +78,19 @@ public final class Keyspace: Sendable {
     let backlog: Monitor<Backlog?> = Monitor(nil)
     let currentAuth: Locked<AuthSnapshot>
     private let damageNote: DamageNote
-    let crashCount: CrashCount?
     let packer: Packer
-    let spares: Monitor<Spares>
-    /// Set while an event loop applies entries, which must not write to the file in bulk.
-    public let isOnEventLoop: Locked<Bool> = Locked(false)
+    let appliedNote: Locked<AppliedNoteFile?> = Locked(nil)
 
     private init(
         _ directory: String, _ options: Options, _ environment: Environment, _ tables: Tables,
-        _ stored: StoredState, _ auth: AuthSnapshot, _ crashCount: CrashCount?,
-        _ sparePages: SparePages
+        _ stored: StoredState, _ auth: AuthSnapshot
     ) {
-        self.crashCount = crashCount
         self.directory = directory
         self.options = options
         damageNote = DamageNote(options.onDamage)
-        readers = ReaderPool(environment, tables, damageNote)
+        let file = BufferedFile(environment, path: directory + "/" + Self.fileName, stored, options)
+        readers = ReaderPool(file, tables, damageNote)
         packer = Packer(readers, options)
-        let policy = SparePolicy(appliedIndex: stored.state.appliedIndex)
-        spares = Monitor(Spares(pages: sparePages, policy: policy))
         hub = WatchHub(readers, stored.state, options, auth)
         compactionWaiters = CompactionWaiters(reached: stored.compactDone)
         self.stored = Locked(stored)
@@ -112,27 +105,32 @@ public final class Keyspace: Sendable {
     public static func open(
         directory: String, options: Options = Options()
     ) throws(KeyspaceError) -> Keyspace {
+        try UnfinishedChange.rollBack(in: directory)
         try checkFile(in: directory)
-        let crashCount = options.countsCrashes ? try CrashCount(directory: directory) : nil
         var options = options
         let environment = try lmdb { () throws(LMDBError) in
             try openEnvironment(directory, &options)
         }
+        options.buffer.commitBytes = min(options.buffer.commitBytes, options.mapBytes / 64)
         let transaction = try lmdb { () throws(LMDBError) in try environment.beginWrite() }
         let found: Tables?
         let tables: Tables
-        let spares: SparePages
         do throws(LMDBError) {
             found = unsafe try Tables(in: transaction.view)
             tables = try Tables(creatingIn: transaction)
-            spares = try SparePages(in: transaction)
+            try transaction.drop(Tables.spareName)
         } catch {
             throw KeyspaceError(error)
         }
         let stored = try load(transaction, tables, found: found)
-        let auth = try loadAuth(transaction, tables)
+        let auth = try unsafe StateView(LayeredView(transaction.view), tables, stored).auth()
         do throws(LMDBError) { try transaction.commit() } catch { throw KeyspaceError(error) }
-        return Keyspace(directory, options, environment, tables, stored, auth, crashCount, spares)
+        let keyspace = Keyspace(directory, options, environment, tables, stored, auth)
+        guard options.buffer.defersCommits else { return keyspace }
+        // A killed process may have left its last commit in the page cache.
+        try keyspace.readers.withFile { file throws(KeyspaceError) in try file.sync() }
+        try Files.syncDirectory(directory)
+        return keyspace
     }
 
     public var state: State { stored.withLock { $0.state } }
@@ -148,12 +146,15 @@ public final class Keyspace: Sendable {
     /// The first damage that was met since the keyspace was opened.
     public var damage: KeyspaceError? { damageNote.first }
 
-    /// Size of the file, and the part of it that holds data.
+    /// Size of the file, and the part of it that holds data, with about what the buffer will add.
     public func fileUsage() -> (bytes: Int64, bytesInUse: Int64) {
-        guard let environment = readers.environment,
-            let usage = try? environment.usage(of: readers.tables.all)
-        else { return (0, 0) }
-        return (usage.fileBytes, usage.bytesInUse)
+        let tables: [Database] = readers.tables.all
+        let found: (Int64, Int64)?? = readers.withFile { file in
+            guard let usage = try? file.environment.usage(of: tables) else { return nil }
+            let inUse: Int64 = max(0, usage.bytesInUse + Int64(file.addedBytes(to: tables)))
+            return (max(usage.fileBytes, inUse), inUse)
+        }
+        return found.flatMap { $0 } ?? (0, 0)
     }
 
     /// The full size of the records that are stored as deltas; 0 if there are none.
@@ -164,12 +165,9 @@ public final class Keyspace: Sendable {
         UInt64(clamping: fileUsage().bytesInUse).saturatingAdd(replacedBytes)
     }
 
-    /// The free part of the file that no reader holds, without the spare pages.
+    /// The free part of the file that no reader holds.
     public func reusableBytes() -> Int64 {
-        guard let environment = readers.environment,
-            let bytes = try? environment.reusableBytes()
-        else { return 0 }
-        return Int64(bytes)
+        Int64(readers.withFile { (try? $0.environment.reusableBytes()) ?? 0 } ?? 0)
     }
 
     /// What the file may grow to: for so much there are addresses.
@@ -177,17 +175,8 @@ public final class Keyspace: Sendable {
 
     /// Lets go of the pages that other processes were reading when they were killed.
     public func clearDeadReaders() throws(KeyspaceError) {
-        guard let environment = readers.environment else { return }
-        try lmdb { () throws(LMDBError) in try environment.clearDeadReaders() }
-    }
-
-    /// Forces the file to disk. A failure is fatal (exit 70).
-    public func sync() throws(KeyspaceError) {
-        guard let environment = readers.environment else {
-            throw KeyspaceError(.inputOutput, "the keyspace is closed")
-        }
-        do throws(LMDBError) { try environment.sync() } catch {
-            throw KeyspaceError(.syncFailed, "\(directory)/\(Self.fileName): \(error)")
+        try readers.withFile { file throws(KeyspaceError) in
+            try lmdb { () throws(LMDBError) in try file.environment.clearDeadReaders() }
         }
     }
 
@@ -212,11 +201,13 @@ public final class Keyspace: Sendable {
     }
 
     /// Ends every watcher with `StoreError.stopped`, and every `SnapshotStream` after the frame
-    /// that it is at; waits for reads that run, and lets go of the file.
+    /// that it is at; waits for reads and a commit that run, and lets go of the file. What is only in
+    /// the buffer is dropped, so an orderly end calls `sync` first.
     public func stop() {
         hub.stop()
         compactionWaiters.stop()
         packer.stop()
         readers.close()
+        appliedNote.withLock { $0 = nil }
     }
 }

@@ -63,7 +63,7 @@ public struct KeyspaceAudit {
         guard let seal: Seal = audit.seal else { return .unsealed(sum: audit.sum) }
         guard seal.stateChecksum == Seal.checksum(beginning: state) else {
             // After a downgrade, the older release left the seal as it was.
-            guard try BootMark.word(directory: directory) == .clean else { throw torn }
+            guard try KeyspaceMark.read(directory: directory) == .clean else { throw torn }
             return .unsealed(sum: audit.sum)
         }
         guard seal.sum == audit.sum else { throw torn }
@@ -84,9 +84,7 @@ public struct KeyspaceAudit {
         for (name, tree) in file.tables(meta, { _ in }) {
             let table: TableName? = TableName(rawValue: name)
             let isPacked: Bool = name == Tables.packedName
-            let isSpare: Bool = name == SparePages.tableName
             unsafe try pages.check(tree) { key, value in
-                if isSpare, unsafe !SparePages.isIntact(key, value) { return "a stale spare page" }
                 do throws(KeyspaceError) {
                     if let table { unsafe try add(key, value, in: table) }
                     if isPacked { unsafe try addPacked(key, value) }
@@ -137,6 +135,7 @@ extension Keyspace {
     public func seal(after finding: KeyspaceAudit.Finding) throws(KeyspaceError) {
         guard case .unsealed(let sum) = finding else { return }
         try change { applier throws(KeyspaceError) in applier.seal.base = sum }
+        try sync()
     }
 }
 

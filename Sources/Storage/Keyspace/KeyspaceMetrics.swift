@@ -23,14 +23,12 @@ public final class KeyspaceMetrics: MetricSource {
 
     public init() {}
 
-    /// A batch was applied and committed.
+    /// A batch was applied.
     func applied(
-        _ batch: [AppliedEntry], _ changes: BatchEvents, began: MonotonicTime,
-        commitBegan: MonotonicTime, ended: MonotonicTime
+        _ batch: [AppliedEntry], _ changes: BatchEvents, began: MonotonicTime, ended: MonotonicTime
     ) {
         apply.observe(from: began, to: ended)
         applyFine.observe(from: began, to: ended)
-        commit.observe(from: commitBegan, to: ended)
         if ended.nanoseconds - began.nanoseconds > Self.slowNanoseconds { slowApplies.add() }
         for entry in batch {
             switch entry.command.unstamped {
@@ -56,14 +54,14 @@ public final class KeyspaceMetrics: MetricSource {
     public func write(to text: inout MetricsText) {
         text.histogram(
             "etcd_server_apply_duration_seconds",
-            "Time to apply a batch of entries to the keyspace, its commit included.",
+            "Time to apply a batch of entries to the keyspace.",
             labels: "op=\"batch\",success=\"true\",version=\"v3\"", apply)
         text.histogram(
             "martlet_apply_duration_seconds",
             "etcd_server_apply_duration_seconds in finer buckets.", applyFine)
         text.histogram(
             "etcd_disk_backend_commit_duration_seconds",
-            "Time to commit a batch's transaction to the keyspace file.", commit)
+            "Time to write the buffered changes to the keyspace file, and to sync it.", commit)
         text.counter(
             "etcd_server_slow_apply_total", "Batches that took over 100 ms.", slowApplies)
         for prefix in ["etcd_mvcc", "etcd_debugging_mvcc"] {

@@ -2,6 +2,7 @@ public import Basics
 import Host
 public import Keyspace
 import LMDB
+import ReplicaCore
 
 /// Reads a keyspace file, in use or not, without changing anything: for `martlet dump`.
 ///
@@ -55,35 +56,24 @@ public final class KeyspaceInspector {
     /// Changes between looks at the clock.
     private static let changesPerLook = 64
 
-    private let environment: Environment
-    private let tables: Tables
+    private let source: ReplicaState
 
-    public init(directory: String) throws(KeyspaceError) {
+    /// - Parameter replica: the directory whose keyspace it is, if there is one. What that replica
+    ///   has applied since its last commit is then read from its log.
+    public init(directory: String, replica: String? = nil) throws(KeyspaceError) {
         guard Files.exists(directory + "/" + Keyspace.fileName) else {
             throw KeyspaceError(.inputOutput, "\(directory) holds no \(Keyspace.fileName)")
         }
-        try Keyspace.checkFileInUse(in: directory)
-        let environment = try lmdb { () throws(LMDBError) in
-            try Keyspace.openToRead(directory)
-        }
-        let read = try lmdb { () throws(LMDBError) in try environment.beginRead() }
-        let view = unsafe read.view
-        let tables = try lmdb { () throws(LMDBError) in unsafe try Tables(in: view) }
-        guard let tables else {
-            throw KeyspaceError(.corrupt, "\(directory) lacks some of its tables")
-        }
-        do throws(LMDBError) { try read.keepDatabases() } catch { throw KeyspaceError(error) }
-        self.environment = environment
-        self.tables = tables
+        source = try ReplicaState(directory: directory, replica: replica.map(ReplicaDirectory.init))
     }
 
     public func summary() throws(KeyspaceError) -> Summary {
-        let usage = try lmdb { () throws(LMDBError) in try environment.usage(of: tables.all) }
+        let tables: Tables = source.tables
+        let usage = try lmdb { () throws(LMDBError) in try source.environment.usage(of: tables.all)
+        }
         return try read { view throws(KeyspaceError) in
             func entries(_ table: Database) throws(KeyspaceError) -> Int {
-                try lmdb { () throws(LMDBError) in
-                    unsafe try view.transaction.statistics(of: table).entries
-                }
+                try lmdb { () throws(LMDBError) in unsafe try view.transaction.entries(of: table) }
             }
             return Summary(
                 state: view.state, isCompacting: view.stored.isCompacting,
@@ -246,16 +236,14 @@ public final class KeyspaceInspector {
     public func snapshot(
         clusterID: UInt64, createdMilliseconds: UInt64 = 0
     ) throws(KeyspaceError) -> SnapshotStream {
-        let transaction = try lmdb { () throws(LMDBError) in try environment.beginRead() }
-        return try SnapshotStream(
-            transaction, tables, clusterID: clusterID, createdMilliseconds: createdMilliseconds)
+        try SnapshotStream(
+            try source.hold(), clusterID: clusterID, createdMilliseconds: createdMilliseconds)
     }
 
     private func read<Value>(
         _ body: (StateView) throws(KeyspaceError) -> Value
     ) throws(KeyspaceError) -> Value {
-        let transaction = try lmdb { () throws(LMDBError) in try environment.beginRead() }
-        return try body(unsafe StateView(transaction.view, tables))
+        try source.read(body)
     }
 
     /// Reads in many transactions, and shows what one has found only when it has ended: a terminal

@@ -82,7 +82,7 @@ public final class KeyspaceScan {
     func slice<Value>(_ body: (Slice, () -> Bool) -> Value) throws(KeyspaceError) -> Value {
         var read: ReadTransaction?
         if let environment {
-            do throws(LMDBError) { read = try environment.beginRead() } catch { read = nil }
+            do { read = try ReplicaState.beginWholeRead(of: environment) } catch { read = nil }
         }
         let start = MonotonicTime.now()
         var count = 0

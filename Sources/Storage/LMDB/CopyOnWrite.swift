@@ -2,9 +2,9 @@ import Glibc
 
 /// Asks Btrfs to overwrite files in place, as `chattr +C` does.
 ///
-/// Otherwise each change of a page needs a new block, and on a full disk a store to a mapped page
-/// raises SIGBUS. Even a read makes such a store, to LMDB's table of readers. File systems without
-/// the attribute refuse or ignore it.
+/// Otherwise each change of a page needs a new block. On a full disk a commit could then not reuse
+/// its free pages, and a store to LMDB's mapped table of readers, which even a read makes, would
+/// raise SIGBUS. File systems without the attribute refuse or ignore it.
 package enum CopyOnWrite {
     /// `FS_IOC_GETFLAGS`, `FS_IOC_SETFLAGS` and `FS_NOCOW_FL`.
     private static let getFlags: UInt = 0x8008_6601
@@ -18,16 +18,14 @@ package enum CopyOnWrite {
         withFile(directory, O_RDONLY | O_DIRECTORY, disable(for:)) ?? false
     }
 
-    /// Call it before LMDB opens the directory. Returns false if the data file is older than the
-    /// attribute, which only an empty file can get, and so is still copied on each write.
-    static func disable(forEnvironment directory: String) -> Bool {
-        guard disable(in: directory) else { return true }
+    /// Call it before LMDB opens the directory. Only an empty file can get the attribute.
+    static func disable(forEnvironment directory: String) {
+        guard disable(in: directory) else { return }
         _ = withFile(directory + "/lock.mdb", O_RDWR) { file in
             // Each user holds a lock on the first byte, and the first user fills the file anew.
             disable(for: file)
                 || lockf(file, F_TLOCK, 1) == 0 && ftruncate(file, 0) == 0 && disable(for: file)
         }
-        return withFile(directory + "/data.mdb", O_RDONLY, disable(for:)) ?? true
     }
 
     private static func disable(for file: Int32) -> Bool {

@@ -6,6 +6,8 @@ import CLMDB
     @unsafe public struct Entry {
         public let key: UnsafeRawBufferPointer
         public let value: UnsafeRawBufferPointer
+        /// False for a key that only a `Layer` has.
+        public internal(set) var isKeyInFile: Bool = true
     }
 
     private let handle: OpaquePointer
@@ -40,6 +42,17 @@ import CLMDB
         var wanted = unsafe MDB_val(key)
         if unsafe try move(MDB_SET_RANGE, &wanted) == nil { return unsafe try last() }
         return unsafe try previous()
+    }
+
+    /// Stores a value. The search begins at the position, so keys in order are cheap.
+    ///
+    /// - Parameter appends: The key is above all others.
+    func put(
+        _ key: UnsafeRawBufferPointer, _ value: UnsafeRawBufferPointer, appends: Bool
+    ) throws(LMDBError) {
+        var (key, value) = unsafe (MDB_val(key), MDB_val(value))
+        let flags: UInt32 = appends ? UInt32(MDB_APPEND) : 0
+        try check(unsafe mdb_cursor_put(handle, &key, &value, flags), "put at cursor")
     }
 
     /// Deletes the entry at the position; `next` then goes to the one after it.

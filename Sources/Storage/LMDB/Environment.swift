@@ -4,10 +4,6 @@ import Glibc
 
 /// One LMDB file, mapped. A file may be opened once in a process.
 ///
-/// Changes are made in the map, which saves a copy and a system call for each page, unless the file
-/// is too large for that (docs/internals/decisions/0013-changes-in-the-map.md). `FileRoom` sees to
-/// it that there is a file below.
-///
 /// Safe to share: LMDB serialises writers with its own mutex, and readers take no lock.
 /// Transactions keep their environment alive.
 @safe public final class Environment: @unchecked Sendable {
@@ -17,18 +13,16 @@ import Glibc
         public var databasesMax: UInt32 = 16
         public var readersMax: UInt32 = 254
         public var isReadOnly = false
-        /// A file that takes more of the disk is not changed in its map: a page that is not in
-        /// memory would be read first, only to be written over. Below 0: no file is.
-        public var inMapBytesMax = Int.max
         /// Leave syncing to the operating system: commits survive a killed process, not a
-        /// power cut.
+        /// power cut. Otherwise a commit syncs its pages before it names them in a meta page, and
+        /// `sync` makes that page durable.
         public var skipsSync = true
 
         public init() {}
     }
 
     public struct Usage: Sendable, Hashable {
-        /// Pages that were ever used, in bytes. The file is somewhat longer.
+        /// Pages that were ever used, in bytes.
         public var fileBytes: Int64
         /// Pages that hold data now, in bytes.
         public var bytesInUse: Int64
@@ -38,23 +32,22 @@ import Glibc
     public let path: String
     let pageBytes: Int
     private let descriptor: Int32
-    /// Belongs to the one writer. nil if nothing is changed in the map.
-    private let room: UnsafeMutablePointer<FileRoom>?
     /// Lasts as long as a write transaction, which must end on the thread that began it.
     let writing: ExclusiveUse = ExclusiveUse()
 
     /// Opens `path`, a directory that exists, and clears the reader slots of dead processes.
     public init(path: String, options: Options = Options()) throws(LMDBError) {
-        let isInPlace: Bool = !options.isReadOnly && CopyOnWrite.disable(forEnvironment: path)
-        if isInPlace { SharedBlocks.unshare(environment: path) }
-        let changesMap = isInPlace && options.changesMap(of: path)
+        if !options.isReadOnly {
+            CopyOnWrite.disable(forEnvironment: path)
+            SharedBlocks.unshare(environment: path)
+        }
         var created: OpaquePointer?
         try check(ReaderIdentity.assume { unsafe mdb_env_create(&created) }, "create environment")
         guard let environment = unsafe created else {
             throw LMDBError(code: MDB_PANIC, operation: "create environment")
         }
         do throws(LMDBError) {
-            unsafe try Self.open(environment, path, options, changesMap: changesMap)
+            unsafe try Self.open(environment, path, options)
         } catch {
             ReaderIdentity.assume { unsafe mdb_env_close(environment) }
             throw error
@@ -67,15 +60,11 @@ import Glibc
         var descriptor: Int32 = -1
         unsafe mdb_env_get_fd(environment, &descriptor)
         self.descriptor = descriptor
-        unsafe room = changesMap ? .allocate(capacity: 1) : nil
-        unsafe room?.initialize(to: FileRoom(path, descriptor, mapBytes: options.mapBytes))
         try clearDeadReaders()
-        // LMDB has made the file as long as the map.
-        try trim()
     }
 
     private static func open(
-        _ environment: OpaquePointer, _ path: String, _ options: Options, changesMap: Bool
+        _ environment: OpaquePointer, _ path: String, _ options: Options
     ) throws(LMDBError) {
         try check(
             unsafe mdb_env_set_mapsize(environment, options.mapBytes), "reserve address space")
@@ -84,17 +73,12 @@ import Glibc
         try check(
             unsafe mdb_env_set_maxreaders(environment, options.readersMax), "set reader count")
         var flags = UInt32(MDB_NOTLS | MDB_NORDAHEAD)
-        if options.skipsSync { flags |= UInt32(MDB_NOSYNC) }
+        flags |= UInt32(options.skipsSync ? MDB_NOSYNC : MDB_NOMETASYNC)
         if options.isReadOnly { flags |= UInt32(MDB_RDONLY) }
-        if changesMap { flags |= UInt32(MDB_WRITEMAP) }
         try check(unsafe mdb_env_open(environment, path, flags, 0o600), "open \(path)")
     }
 
     deinit {
-        // Only for those who look at the file's size: an error changes nothing.
-        try? trim()
-        unsafe room?.deinitialize(count: 1)
-        unsafe room?.deallocate()
         ReaderIdentity.assume { unsafe mdb_env_close(handle) }
     }
 
@@ -104,27 +88,12 @@ import Glibc
         try check(unsafe mdb_reader_check(handle, &dead), "check readers of \(path)")
     }
 
-    /// Forces what is committed to disk; on Linux that includes what was changed in the map. A
-    /// failure is fatal for the file: what the kernel reads back afterwards is not to be trusted.
+    /// Forces what is committed to disk. A failure is fatal for the file: what the kernel reads
+    /// back afterwards is not to be trusted.
     public func sync() throws(LMDBError) {
         guard fdatasync(descriptor) == 0 else {
             throw LMDBError(code: errno, operation: "sync \(path)")
         }
-    }
-
-    /// Bytes up to the last page that was ever used.
-    private func usedBytes() throws(LMDBError) -> Int {
-        var info = unsafe MDB_envinfo()
-        try check(unsafe mdb_env_info(handle, &info), "environment info")
-        return unsafe (info.me_last_pgno + 1) * pageBytes
-    }
-
-    /// The number of pages that were ever used.
-    public func usedPages() throws(LMDBError) -> Int { try usedBytes() / pageBytes }
-
-    private func trim() throws(LMDBError) {
-        guard let room = unsafe room else { return }
-        unsafe try room.pointee.trim(usedBytes: try usedBytes())
     }
 
     /// Writes a compacted copy of the newest state to `path`, a directory that exists.
@@ -145,9 +114,7 @@ import Glibc
     }
 
     /// Waits for other writers. The transaction belongs to the calling thread.
-    ///
-    /// - Parameter fillsAhead: false saves the bulk write that speeds up a fast-growing file.
-    public func beginWrite(fillsAhead: Bool = true) throws(LMDBError) -> WriteTransaction {
+    public func beginWrite() throws(LMDBError) -> WriteTransaction {
         var transaction: OpaquePointer?
         try check(
             unsafe mdb_txn_begin(handle, nil, 0, &transaction), "begin write to \(path)")
@@ -155,11 +122,7 @@ import Glibc
             throw LMDBError(code: MDB_PANIC, operation: "begin write")
         }
         writing.begin()
-        let writer = unsafe WriteTransaction(handle: transaction, room, self)
-        if let room = unsafe room {
-            unsafe try room.pointee.begin(usedBytes: try usedBytes(), fillsAhead: fillsAhead)
-        }
-        return writer
+        return unsafe WriteTransaction(handle: transaction, self)
     }
 
     /// Free pages, in bytes, that are used before the file grows: those that nobody who reads an
@@ -168,16 +131,6 @@ import Glibc
         let oldest = try oldestRead()
         let read = try beginRead()
         return unsafe try read.view.freePages(before: oldest) * pageBytes
-    }
-
-    /// The free pages that the next transaction can use. Counting stops once `limit` is reached.
-    ///
-    /// - Parameter isExact: false also counts those that readers hold, which is much faster.
-    public func readyPages(upTo limit: Int, isExact: Bool) throws(LMDBError) -> Int {
-        let oldest: UInt = isExact ? try oldestRead() : .max
-        let read = try beginRead()
-        let last = UInt(unsafe mdb_txn_id(read.view.handle))
-        return unsafe try read.view.freePages(before: min(oldest, last), upTo: limit)
     }
 
     /// The transaction whose state the slowest reader sees; the highest number if nobody reads.
@@ -215,14 +168,6 @@ import Glibc
         return Usage(
             fileBytes: unsafe (Int64(info.me_last_pgno) + 1) * pageBytes,
             bytesInUse: pages * pageBytes)
-    }
-}
-
-extension Environment.Options {
-    fileprivate func changesMap(of path: String) -> Bool {
-        var status = stat()
-        _ = unsafe stat(path + "/data.mdb", &status)
-        return !isReadOnly && Int(status.st_blocks) * 512 <= inMapBytesMax
     }
 }
 

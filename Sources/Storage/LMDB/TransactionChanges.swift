@@ -3,7 +3,6 @@ import CLMDB
 /// What a write transaction can change. Does not keep its transaction alive.
 @unsafe public struct TransactionChanges {
     let handle: OpaquePointer
-    let room: UnsafeMutablePointer<FileRoom>?
 
     public var view: TransactionView { unsafe TransactionView(handle: handle) }
 
@@ -11,7 +10,6 @@ import CLMDB
     public func put(
         _ key: UnsafeRawBufferPointer, _ value: UnsafeRawBufferPointer, in database: Database
     ) throws(LMDBError) {
-        unsafe try room?.pointee.add(key.count + value.count)
         var key = unsafe MDB_val(key)
         var value = unsafe MDB_val(value)
         try check(unsafe mdb_put(handle, database.identifier, &key, &value, 0), "put")
@@ -22,7 +20,6 @@ import CLMDB
     public func append(
         _ key: UnsafeRawBufferPointer, count: Int, in database: Database
     ) throws(LMDBError) -> UnsafeMutableRawBufferPointer {
-        unsafe try room?.pointee.add(key.count + count)
         var key = unsafe MDB_val(key)
         var value = unsafe MDB_val(mv_size: count, mv_data: nil)
         try check(

@@ -32,11 +32,11 @@ extension TransactionView {
     }
 
     /// How many pages became free before a transaction. Read transactions only.
-    func freePages(before transaction: UInt, upTo limit: Int = .max) throws(LMDBError) -> Int {
+    func freePages(before transaction: UInt) throws(LMDBError) -> Int {
         let cursor = unsafe try cursor(Database(identifier: 0))
         var count = 0
         var next = unsafe try cursor.first()
-        while count < limit, let found = unsafe next {
+        while let found = unsafe next {
             let freed = unsafe try found.freedPages()
             guard freed.transaction < transaction else { break }
             count += freed.count

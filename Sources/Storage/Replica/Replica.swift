@@ -47,9 +47,7 @@ public final class Replica: Sendable {
         let directory = ReplicaDirectory(configuration.directory)
         let lock = try HeldDirectory(directory)
         var configuration = configuration
-        configuration.settings.keyspace.countsCrashes = true
         configuration.settings.keyspace.budget = configuration.budget
-        configuration.settings.keyspace.inMapBytesMax = configuration.inMapBytesMax
         let inbox = shared.inbox
         configuration.settings.keyspace.onDamage = { inbox.sendAlways(.damaged($0)) }
         let opened: OpenedReplica
@@ -99,7 +97,7 @@ public final class Replica: Sendable {
             configuration, shared, thread, logWriter, transport, readers, scrubber, lock)
     }
 
-    /// Stops cleanly: what is applied is synced and marked, so that the next start trusts it.
+    /// Stops cleanly: what is applied is committed, so that the next start replays nothing.
     /// Blocks until everything has ended.
     public func stop() {
         guard shared.beginStop() else { return }

@@ -1,5 +1,4 @@
 public import Basics
-import Glibc
 public import HTTP
 public import NIOCore
 public import ReplicaCore
@@ -28,8 +27,7 @@ public import ReplicaCore
     /// False for a replica that never has peers.
     public var listensForPeers = true
     /// While the keyspace file is no larger, reads of one key are served where they come in instead
-    /// of on threads that may wait for the disk: the whole file may stay in memory then. A larger
-    /// one is not changed in its map either, if there is memory for that: `inMapBytesMax`.
+    /// of on threads that may wait for the disk: the whole file may stay in memory then.
     public var inPlaceBytesMax = Int64.max
     /// Whether somebody archives the log, who says how far: `Replica.archived`.
     public var isArchived = false
@@ -49,13 +47,6 @@ public import ReplicaCore
             directory: directory, clusterID: clusterID, name: name, members: members, seed: seed)
         self.tls = tls
         self.group = group
-    }
-
-    /// Without the map, LMDB holds up to 131,072 changed pages of a transaction in the process's
-    /// own memory. That may be a quarter of the limit, and so half of `inPlaceBytesMax`.
-    var inMapBytesMax: Int {
-        let heldBytesMax: Int = 131_072 * Int(getpagesize())
-        return inPlaceBytesMax / 2 < heldBytesMax ? .max : Int(inPlaceBytesMax)
     }
 
     public subscript<Value>(dynamicMember path: WritableKeyPath<ReplicaSettings, Value>) -> Value {

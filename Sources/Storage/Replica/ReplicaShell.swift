@@ -18,7 +18,6 @@ final class ReplicaShell: ReplicaEnvironment {
     private let scrubber: ScrubService
     private let inPlaceBytesMax: Int64
     private let feed: LogFeed
-    private let writeback: Writeback
     private let lastSignOfLife: Locked<MonotonicTime> = Locked(MonotonicTime(nanoseconds: 0))
 
     init(
@@ -34,7 +33,6 @@ final class ReplicaShell: ReplicaEnvironment {
         self.readers = readers
         self.scrubber = scrubber
         feed = LogFeed(directory, clusterID: configuration.settings.clusterID)
-        writeback = Writeback(keyspaceFolder: directory.keyspace)
     }
 
     func log(_ work: LogWork) { logWriter.add(work) }
@@ -107,6 +105,19 @@ final class ReplicaShell: ReplicaEnvironment {
             let reads = rest[start..<min(start + Self.readsAtOnce, rest.count)]
             if !readers.run({ for read in reads { read.done(.success(keyspace)) } }) {
                 for read in reads { read.done(.failure(.tooManyRequests)) }
+            }
+        }
+    }
+
+    func finishCommit(of keyspace: Keyspace) {
+        let inbox = shared.inbox
+        // Writes wait for it in the end, but each of them matters more than a moment of it.
+        _ = OSThread.start("commit", .reads) {
+            do throws(KeyspaceError) {
+                try keyspace.finishCommit()
+                inbox.sendAlways(.committed(nil))
+            } catch {
+                inbox.sendAlways(.committed(error))
             }
         }
     }
@@ -207,16 +218,11 @@ final class ReplicaShell: ReplicaEnvironment {
         try directory.noteDivergence(reason)
     }
 
-    func closeCleanly(_ keyspace: Keyspace) throws(ReplicaFailure) {
-        try directory.closeCleanly(keyspace)
-    }
-
     func wallMilliseconds() -> UInt64 { UInt64(max(0, WallTime.now().microseconds / 1000)) }
 
     func publish(_ status: ReplicaStatus) {
         shared.publish(status)
         shared.noteFile(inPlaceBytesMax: inPlaceBytesMax)
-        writeback.advance(now: .now()) { shared.keyspace.withLock { $0 }?.fileUsage().bytes }
     }
 
     func publish(_ keyspace: Keyspace?) { shared.keyspace.withLock { $0 = keyspace } }

@@ -132,7 +132,9 @@ final class ScrubService: Sendable {
     /// as damaged as it is now, and go on: ending would help nobody, and come with every pass.
     private func isMissingNothing() -> Bool {
         guard let keyspace = shared.keyspace.withLock({ $0 }) else { return false }
-        let applied = keyspace.appliedIndex
+        // What only the buffer has would be lost with the log.
+        try? keyspace.sync()
+        guard let applied: UInt64 = keyspace.committedState?.appliedIndex else { return false }
         let files = DirectoryLogFiles(path: directory.log, isReadOnly: true)
         do throws(LogError) {
             let survey = try LogScan.survey(

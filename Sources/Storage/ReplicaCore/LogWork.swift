@@ -4,7 +4,7 @@ public import WriteAheadLog
 /// What passes through the log's queue, in order.
 public enum LogWork: Sendable {
     case write(LogWrite)
-    /// A snapshot file is in place and synced; entries up to the mark can go.
+    /// The keyspace's file has the entries up to the mark durably, and they can go.
     case snapshot(SnapshotMark)
     /// A peer's snapshot file takes the place of the keyspace and, if the mark says so, of the
     /// whole log.

@@ -11,6 +11,7 @@ extension ReplicaCore {
         guard !space.isAside else { return false }
         guard case .append(_, _, let entries, let commit) = message.body, let last = entries.last
         else { return true }
+        guard !isCongested else { return false }
         let wasBehind: Bool = now < space.behindUntil
         space.behindUntil =
             commit > last.index ? now.advanced(milliseconds: SpaceWatch.behindMilliseconds) : now

@@ -16,20 +16,6 @@ extension ReplicaCore {
         environment.defragment(keyspace)
     }
 
-    /// Sets aside the free pages that no defragmentation is about to remove. Called on each tick.
-    func adjustSpares() throws(ReplicaFailure) {
-        guard isStateKnown else { return }
-        do throws(KeyspaceError) {
-            if space.isLow {
-                try keyspace.releaseSparesStep()
-            } else {
-                try keyspace.spareStep { settings.defragmentBytesMin == 0 || !isMostlyFree }
-            }
-        } catch {
-            throw ReplicaFailure(error)
-        }
-    }
-
     private var isMostlyFree: Bool {
         guard isStateKnown, snapshots.installing == nil else { return false }
         let usage = keyspace.fileUsage()

@@ -19,6 +19,7 @@ extension ReplicaCore {
         try leases.check()
         try handover.check(ticks: ticks, committed: raft?.commitIndex ?? 0)
         try snapshots.check()
+        try commits.check()
         try memory.check(first: raft?.firstIndex ?? 1, applied: state.appliedIndex)
         try recovery.check(hasLostTail: raft?.lost != nil, snapshots)
         try space.check(

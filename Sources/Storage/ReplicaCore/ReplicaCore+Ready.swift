@@ -16,7 +16,7 @@ extension ReplicaCore {
             begin(ready)
             let commands: [Command?] = try ready.committed.map(Self.command)
             bytes += commands.reduce(0) { $0 + ($1?.omittedBytes ?? 0) }
-            if Self.mayTakeLong(ready.committed, commands) {
+            if Self.mayTakeLong(ready.committed, commands) || !commands.isEmpty && isBufferFull {
                 // The followers then apply it at the same time, and are ready as soon.
                 environment.send(raft?.takePostponed() ?? [])
                 if isBrief {
@@ -85,7 +85,7 @@ extension ReplicaCore {
         release(reads.takeReady(applied: applied))
     }
 
-    /// Applies committed entries in one transaction and answers who waits for them.
+    /// Applies committed entries as one change and answers who waits for them.
     private func apply(_ entries: [Entry], _ commands: [Command?]) throws(ReplicaFailure) {
         var batch: [AppliedEntry] = []
         batch.reserveCapacity(entries.count)

@@ -26,7 +26,7 @@ extension ReplicaCore {
         }
         var payloads = writes.map(\.payload)
         // What is too much now waits until more is committed, and the small ones need not wait.
-        if raft?.role == .leader, let room = raft?.room(for: payloads), room < payloads.count {
+        if raft?.role == .leader, case let room = room(for: payloads), room < payloads.count {
             queued.writes = Array(writes[room...])
             writes.removeSubrange(room...)
             payloads.removeSubrange(room...)
@@ -155,7 +155,7 @@ extension ReplicaCore {
         }
         if raft?.role == .leader {
             for index in payloads.indices { stamp(&payloads[index]) }
-            let room = raft?.room(for: payloads) ?? 0
+            let room = room(for: payloads)
             if room < payloads.count {
                 let later = zip(numbers[room...], payloads[room...]).map { number, payload in
                     PeerRequest(number: number, body: .propose(payload))

@@ -15,7 +15,7 @@ extension ReplicaCore {
         var bytes: Int = 0
         for input in inputs {
             switch input {
-            case .read, .question, .peerAnswers, .persisted: break
+            case .read, .question, .peerAnswers, .persisted, .committed: break
             case .write(let write): bytes += write.payload.count
             case .messages(let messages):
                 for message in messages { bytes += message.entryBytes }

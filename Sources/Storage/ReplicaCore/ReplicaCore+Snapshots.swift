@@ -4,16 +4,40 @@ import Raft
 import WriteAheadLog
 
 extension ReplicaCore {
-    /// Takes a snapshot file when the log has grown by enough since the last.
+    /// Between attempts to take a snapshot that is missing: about a minute.
+    private static let coverTicks: UInt64 = 1200
+
+    /// Whether the replica has to be able to rebuild its keyspace from its own files, because the
+    /// others could not elect a leader to send it theirs.
+    var needsOwnSnapshots: Bool { cluster.membership.depends(on: memberID) }
+
+    /// Lets the log go when it has grown by enough since the last time.
     func logGrew(_ bytes: UInt64) {
         snapshots.logBytes = bytes
         snapshots.logBytesAtLast = min(snapshots.logBytesAtLast, bytes)
         let growth = bytes - snapshots.logBytesAtLast
         let work: UInt64 = growth + snapshots.omittedBytes
         guard !snapshots.isSaving, isStateKnown,
-            growth >= snapshots.logBytesMax
-                || work >= settings.snapshotLogBytes && work >= dueGrowth()
+            growth >= min(snapshots.logBytesMax, settings.snapshotLogBytes)
+                || work >= settings.snapshotLogBytes,
+            growth >= snapshots.logBytesMax || !needsOwnSnapshots || work >= dueGrowth()
         else { return }
+        letLogGo()
+    }
+
+    /// Begins what the applied entries have to be in before the log can do without them.
+    func letLogGo() {
+        guard !needsOwnSnapshots else { return beginSnapshot() }
+        snapshots.beginCounting()
+        commits.isLogWaiting = true
+    }
+
+    /// A replica that has lost its peers takes the snapshot that it did not need before.
+    func coverLog() {
+        guard !snapshots.isLogCovered, !snapshots.isSaving, snapshots.installing == nil,
+            ticks >= snapshots.coverAtTick, isStateKnown, needsOwnSnapshots
+        else { return }
+        snapshots.coverAtTick = ticks + Self.coverTicks
         beginSnapshot()
     }
 
@@ -22,8 +46,8 @@ extension ReplicaCore {
         environment.saveSnapshot(of: keyspace)
     }
 
-    /// A snapshot is as much work as there is data, and so is a rebuild after a power cut: a log as
-    /// large as that keeps both in proportion. One of many small changes takes longer to apply
+    /// A snapshot is as much work as there is data, and so is a rebuild from it: a log as large as
+    /// that keeps both in proportion. One of many small changes takes longer to apply
     /// than to read, and may grow to a quarter of it.
     private func dueGrowth() -> UInt64 {
         let data = snapshots.dataBytes ?? keyspace.expandedBytes()
@@ -42,7 +66,7 @@ extension ReplicaCore {
         recovery.isSaving = false
         if divergence != nil {
             // Of the same entry there may be an earlier one, behind which the log begins: without
-            // it a power cut would cost all of that.
+            // it a rebuild would cost all of that.
             guard case .success(let header) = result, header.index > snapshots.markedIndex else {
                 return
             }
@@ -52,7 +76,8 @@ extension ReplicaCore {
         case .success(let header):
             if isOfRecovery { recovery.isSaved = true }
             snapshots.hold(SnapshotMark(index: header.index, term: header.term))
-            releaseLog()
+            snapshots.isLogCovered = true
+            try releaseLog()
             try environment.removeSnapshots(before: header.index)
         case .failure(let error):
             // A full disk must not end the replica: the log is kept, the next growth tries again.
@@ -62,9 +87,9 @@ extension ReplicaCore {
         }
     }
 
-    /// Lets the log go up to the newest snapshot file before which everything is archived, but not
+    /// Lets the log go up to the newest held mark before which everything is archived, but not
     /// while a member needs it; on a disk that is nearly full, up to the newest one there is.
-    func releaseLog() {
+    func releaseLog() throws(ReplicaFailure) {
         guard !snapshots.heldMarks.isEmpty, space.isLow || !isLogNeeded else { return }
         let archived = space.isLow ? .max : environment.archivedIndex()
         let released = snapshots.heldMarks.prefix { $0.index <= archived }
@@ -73,15 +98,21 @@ extension ReplicaCore {
         environment.log(.snapshot(mark))
         raft?.released(through: mark.index, term: mark.term)
         snapshots.heldMarks.removeFirst(released.count)
+        // The log no longer leads on from them.
+        if !snapshots.isLogCovered { try environment.removeSnapshots(before: mark.index) }
     }
 
     /// Whether a member is on its way from a snapshot, or from where it was, to what is in memory.
     /// Would the log go meanwhile, it had to begin with another snapshot, and so for ever.
+    ///
+    /// A replica without snapshots of its own lets the log go early. It therefore also waits for a
+    /// member that is down, until the log is as large as the snapshot that would take its place.
     private var isLogNeeded: Bool {
         guard let raft, snapshots.logBytes / 2 < snapshots.logBytesMax else { return false }
         return raft.progress.contains { peer in
-            peer.match + 1 < raft.firstIndex
-                && (environment.isUp(peer.id) || snapshots.sending.contains(peer.id))
+            guard peer.match + 1 < raft.firstIndex else { return false }
+            return environment.isUp(peer.id) || snapshots.sending.contains(peer.id)
+                || !needsOwnSnapshots && snapshots.logBytes < keyspace.expandedBytes()
         }
     }
 
@@ -131,7 +162,7 @@ extension ReplicaCore {
             preconditionFailure("snapshot \(meta.index) was never received")
         }
         snapshots.installing = SnapshotState.Installing(meta: meta, path: path, header: header)
-        snapshots.heldMarks = []
+        (snapshots.heldMarks, snapshots.isLogCovered) = ([], true)
         snapshots.markedIndex = max(snapshots.markedIndex, meta.index)
         environment.log(
             .install(
@@ -165,6 +196,8 @@ extension ReplicaCore {
         repeatWrites(before: meta.term)
         endDivergence(at: meta.index)
         connect()
+        // Whoever this round answers may look at the members before the round ends.
+        publishStatus()
         environment.publish(keyspace)
         // Without a leader no Ready follows.
         resumeServiceIfCurrent()

@@ -91,14 +91,15 @@ extension ReplicaCore {
         submitWrites()
     }
 
-    /// Gives back what the log holds in reserve, and takes a snapshot, behind which the log can go,
-    /// if there is room for one. At most every few seconds: each costs a snapshot.
+    /// Gives back what the log holds in reserve, and lets the rest go. If that takes a snapshot,
+    /// there has to be room for one. At most every few seconds.
     private func shrinkLog(_ limits: SpaceLimits, _ disk: DiskSpace, used: UInt64) {
         guard ticks >= space.shrinkAtTick, !snapshots.isSaving else { return }
         space.shrinkAtTick = ticks + 100
         // Also for a short log: the segments that the last snapshot released have become spares.
         environment.log(.shrink)
-        if snapshots.logBytes > 1 << 20, limits.fitsSnapshot(disk, of: used) { beginSnapshot() }
+        guard snapshots.logBytes > 1 << 20 else { return }
+        if !needsOwnSnapshots || limits.fitsSnapshot(disk, of: used) { letLogGo() }
     }
 
     /// Why a command must be refused while an alarm is on.

@@ -36,6 +36,7 @@ public final class ReplicaCore {
     var leases: LeaseState = LeaseState()
     var handover: Handover = Handover()
     var snapshots: SnapshotState
+    var commits: CommitState = CommitState()
     var memory: MemoryWindow
     var recovery = LostTailRecovery()
     var space = SpaceWatch()
@@ -90,6 +91,7 @@ public final class ReplicaCore {
         // The log may not have been told of the newest file.
         let newest = (try? opened.directory.snapshotIndexes())?.last ?? 0
         snapshots.markedIndex = max(opened.initial.snapshotIndex, newest)
+        snapshots.isLogCovered = opened.log.releasedIndex <= newest
         // Of each entry one at least.
         snapshots.changes = Int(
             opened.keyspace.appliedIndex - min(snapshots.markedIndex, opened.keyspace.appliedIndex))
@@ -177,8 +179,6 @@ public final class ReplicaCore {
         _ inputs: [ReplicaInput], now: MonotonicTime, isBrief: Bool = false
     ) throws(ReplicaFailure) {
         precondition(!isInterrupted, "a round begins before the last one has ended")
-        if isBrief { keyspace.isOnEventLoop.withLock { $0 = true } }
-        defer { if isBrief { keyspace.isOnEventLoop.withLock { $0 = false } } }
         let tickTime = now.advanced(milliseconds: slack / 2)
         let restEnd = clock.nextTick.advanced(milliseconds: rest)
         let owesTick = clock.isResting && tickTime >= restEnd
@@ -206,7 +206,7 @@ public final class ReplicaCore {
             clock.nextTick = now.advanced(milliseconds: settings.heartbeatMilliseconds)
         }
         try drain(isBrief: isBrief)
-        if !isInterrupted { endRound() }
+        if !isInterrupted { try endRound() }
     }
 
     /// Whether a brief round has stopped halfway. The next call must be `resume`.
@@ -218,12 +218,13 @@ public final class ReplicaCore {
         interrupted = nil
         try finish(ready, commands)
         try drain()
-        endRound()
+        try endRound()
     }
 
-    private func endRound() {
+    private func endRound() throws(ReplicaFailure) {
         if changes.invited != openInvitations { connect() }
         stopIfHandedOver()
+        try commitIfDue()
         publishStatus()
         reviewAloneAfterRound()
         planDoze()
@@ -277,6 +278,7 @@ public final class ReplicaCore {
             raft?.snapshotSent(to: peer, succeeded: succeeded)
             try removeSentSnapshots()
         case .snapshotSaved(let result): try snapshotSaved(result)
+        case .committed(let failure): try committed(failure)
         case .installMarked(let index): try replaceState(by: index)
         case .defragmented: freePages.isRunning = false
         case .persisted(let mark, let logBytes):
@@ -320,11 +322,11 @@ public final class ReplicaCore {
         watchFreePages()
         watchVersion()
         announceIfDue()
-        releaseLog()
+        try releaseLog()
+        coverLog()
         try compactWhenIdle()
         let isPacking: Bool = try packRecords()
-        try adjustSpares()
-        clock.hasUpkeep = isPacking || keyspace.hasStepsLeft
+        clock.hasUpkeep = isPacking || keyspace.isCompacting
         askForHashes()
         remindOfConflict()
         try advanceDivergence()
@@ -346,7 +348,7 @@ public final class ReplicaCore {
     private func compactWhenIdle() throws(ReplicaFailure) {
         let applied = keyspace.appliedIndex
         defer { clock.appliedAtTick = applied }
-        guard applied == clock.appliedAtTick, isStateKnown else { return }
+        guard applied == clock.appliedAtTick, isStateKnown, !isBufferFull else { return }
         do throws(KeyspaceError) { try keyspace.compactStep() } catch {
             throw ReplicaFailure(error)
         }
@@ -355,6 +357,7 @@ public final class ReplicaCore {
     /// Returns whether there may be more to pack.
     private func packRecords() throws(ReplicaFailure) -> Bool {
         guard isStateKnown, !space.isLow else { return false }
+        guard !isBufferFull else { return true }
         do throws(KeyspaceError) {
             return try keyspace.packStep()
         } catch {
@@ -410,14 +413,21 @@ public final class ReplicaCore {
         environment.publish(status)
     }
 
-    /// The orderly end: the keyspace file is trusted at the next start.
+    /// The orderly end: the keyspace file gets everything that is applied.
     public func stop() throws(ReplicaFailure) {
         failEverything(.stopped)
         try environment.stop()
         // Before the keyspace lets go of its file, which cannot be synced afterwards.
-        if divergence == nil { try environment.closeCleanly(keyspace) }
+        if divergence == nil { try commitAtEnd() }
         keyspace.stop()
         publishStatus()
+    }
+
+    private func commitAtEnd() throws(ReplicaFailure) {
+        do throws(KeyspaceError) { try keyspace.sync() } catch {
+            // The log has what the file has no room for.
+            guard error.code == .noSpace else { throw ReplicaFailure(error) }
+        }
     }
 
     /// The end after a failure, which is what counts.

@@ -46,6 +46,11 @@ public protocol ReplicaEnvironment: AnyObject, Sendable {
     /// Lets `reads` look at the keyspace; those for which too much waits already are refused.
     func serve(_ reads: [PendingRead], _ keyspace: Keyspace)
 
+    // MARK: Keyspace
+
+    /// Calls `Keyspace.finishCommit`, and reports `.committed`.
+    func finishCommit(of keyspace: Keyspace)
+
     // MARK: Snapshots
 
     /// Writes a snapshot file of the keyspace as it is and syncs it; reports `.snapshotSaved`.
@@ -80,8 +85,6 @@ public protocol ReplicaEnvironment: AnyObject, Sendable {
     func noteDivergence(_ reason: String) throws(ReplicaFailure)
     /// Durably notes that the committed log conflicts with the leader's.
     func noteConflict(_ reason: String) throws(ReplicaFailure)
-    /// The orderly end: syncs the keyspace file, so that the next start trusts it.
-    func closeCleanly(_ keyspace: Keyspace) throws(ReplicaFailure)
 
     /// Replaces the keyspace's file by one without free pages, if there is room for that; reports
     /// `.defragmented`.

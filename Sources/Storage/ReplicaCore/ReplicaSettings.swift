@@ -36,8 +36,11 @@ public struct ReplicaSettings: Sendable {
     /// timeout after they answered it. Rests on clocks that run at the same speed; the same in all
     /// replicas of a cluster.
     public var hasReadLeases = false
-    /// A snapshot file is taken when the log has grown by this much since the last one, or by as
-    /// much as there is data if that is more; of many small changes by a quarter of that.
+    /// The longest that an applied entry waits for the keyspace's file.
+    public var commitMilliseconds: UInt64 = 30_000
+    /// The log is let go when it has grown by this much since the last time. Where that takes a
+    /// snapshot file, it may grow by as much as there is data if that is more; with many small
+    /// changes by a quarter of that.
     public var snapshotLogBytes: UInt64 = 128 << 20
     public var logSegmentBytes: UInt64 = 64 << 20
     /// How often the replicas compare the hashes of their states; 0 is never.
@@ -100,5 +103,6 @@ public struct ReplicaSettings: Sendable {
         self.name = name
         self.members = members
         self.seed = seed
+        keyspace.buffer.defersCommits = true
     }
 }

@@ -95,6 +95,10 @@ public enum Mutant: UInt8, Sendable, CaseIterable {
     case deltaFromOtherRevision
     case deltaBeforeGuard
     case deltaBeforeVersion
+    // The write buffer
+    case committingLayerUnread
+    case deletionUncommitted
+    case logReleasedPastCommit
 
     #if MUTANTS
         /// Set once, before anything runs. The text is looked for in released programs.

@@ -3,11 +3,6 @@
 
 #include <fcntl.h>
 
-int martlet_write_back(int descriptor, int64_t offset, int64_t count) {
-    return sync_file_range(
-        descriptor, offset, count, SYNC_FILE_RANGE_WRITE | SYNC_FILE_RANGE_WAIT_AFTER);
-}
-
 void martlet_start_write_back(int descriptor, int64_t offset, int64_t count) {
     (void)sync_file_range(descriptor, offset, count, SYNC_FILE_RANGE_WRITE);
 }

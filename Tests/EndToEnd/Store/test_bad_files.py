@@ -115,19 +115,19 @@ class BadFilesTests(unittest.TestCase):
         cls.cluster.close()
         cls.other.close()
 
-    def outcome(self, spoil, env=None):
+    def outcome(self, spoil):
         """Exit code and words of a server whose folder was spoilt; None if it serves everything."""
         folder = self.cluster.scratch + "/spoilt"
         shutil.rmtree(folder, ignore_errors=True)
         shutil.copytree(self.cluster.directory, folder)
         spoil(folder + "/replica-1", folder)
-        return self.serve(folder, env)
+        return self.serve(folder)
 
-    def serve(self, folder, env):
+    def serve(self, folder):
         server = subprocess.Popen(
             [MARTLET, "server", "--data-dir", folder, "--replica", "1"],
             stdout=subprocess.PIPE, stderr=subprocess.STDOUT, text=True,
-            env={**os.environ, "SWIFT_BACKTRACE": "enable=no", **(env or {})})
+            env={**os.environ, "SWIFT_BACKTRACE": "enable=no"})
         serves = False
         try:
             end = time.monotonic() + 60
@@ -161,8 +161,7 @@ class BadFilesTests(unittest.TestCase):
     def check(self, cases):
         for name, spoil, code, *words in cases:
             with self.subTest(name):
-                env = {"MARTLET_BOOT_ID_FILE": "/proc/version"} if "boot" in name else None
-                found, text = self.outcome(spoil, env)
+                found, text = self.outcome(spoil)
                 self.assertEqual(found, code, text)
                 for word in words:
                     self.assertIn(word, text)

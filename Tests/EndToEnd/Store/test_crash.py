@@ -119,21 +119,19 @@ class KillTests(unittest.TestCase):
         kept = self.cluster.get_json("configmap", "kept")
         self.assertEqual(kept["data"], {"a": "b"})
 
-    def test_a_replica_that_crashes_twice_makes_its_file_anew(self):
-        """As with a damaged page that ends LMDB: the second time the file is not opened again."""
+    def test_crashes_cost_a_replica_neither_its_file_nor_a_write(self):
         damaged = os.path.join(self.cluster.directory, "replica-2", "keyspace.damaged")
         with Writer(self.cluster, "crash") as writer:
-            for expected in (False, True):
+            for _ in range(2):
                 pid = self.cluster.pid("replica-2")
                 os.kill(pid, signal.SIGSEGV)
                 wait_for("it has ended", lambda: not os.path.exists(f"/proc/{pid}"))
                 wait_for("it serves", lambda: self.cluster.etcdctl(
                     "endpoint", "health", number=2, check=False).code == 0)
-                self.assertEqual(os.path.exists(damaged), expected)
+                self.assertFalse(os.path.exists(damaged))
         self.assertEqual(set(writer.acknowledged) - keys(self.cluster, "crash", 2), set())
 
     def test_power_cut(self):
-        boot = os.path.join(self.cluster.scratch, "boot_id")
         with Writer(self.cluster, "power") as writer:
             pids = [self.cluster.process.pid] + self.cluster.pids()
             for pid in pids:
@@ -146,14 +144,12 @@ class KillTests(unittest.TestCase):
             for pid in pids:
                 os.kill(pid, signal.SIGCONT)
         self.cluster.stop()
-        with open(boot, "w") as file:
-            file.write("11111111-2222-3333-4444-555555555555\n")
         shutil.rmtree(self.cluster.directory)
         os.rename(image, self.cluster.directory)
         for path in os.listdir(self.cluster.directory):
             if path.endswith(".pid"):
                 os.unlink(os.path.join(self.cluster.directory, path))
-        self.cluster.up(env={"MARTLET_BOOT_ID_FILE": boot})
+        self.cluster.up()
         self.assertEqual(set(acknowledged) - keys(self.cluster, "power"), set())
 
 

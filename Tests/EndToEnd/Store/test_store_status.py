@@ -79,11 +79,11 @@ class StoreStatusTests(unittest.TestCase):
     def setUp(self):
         self.members = self.enterContext(contextlib.closing(Members()))
 
-    def start_alone(self, **environment):
+    def start_alone(self):
         members = self.members
         members.start(1, ["--name", "infra1", *members.place(1),
                           "--initial-advertise-peer-urls", members.peer(1),
-                          "--initial-cluster", f"infra1={members.peer(1)}"], environment)
+                          "--initial-cluster", f"infra1={members.peer(1)}"])
 
     def assert_busy(self, number, progress):
         """The member is alive, is not ready, and says why."""
@@ -225,11 +225,13 @@ class StoreStatusTests(unittest.TestCase):
         self.start_alone()
         wait_for("a write", lambda: store(members.client(1), "put", "key", "value"))
         members.stop(1, signal.SIGKILL)
-        # The opening waits at this pipe for the boot id, and then finds that of another boot.
-        pipe, boot = (pathlib.Path(members.folder, name) for name in ("pipe", "boot"))
+        # The opening waits at this pipe for the keyspace's mark.
+        pipe = pathlib.Path(members.folder, "pipe")
+        mark = next(pathlib.Path(members.folder).glob("**/keyspace/boot"))
         os.mkfifo(pipe)
-        boot.symlink_to(pipe)
-        self.start_alone(MARTLET_BOOT_ID_FILE=str(boot))
+        mark.unlink()
+        mark.symlink_to(pipe)
+        self.start_alone()
         self.assert_busy(1, "opening its keyspace and log")
         for command in "get key", "scrub", "defrag", "alarm list", "member list", "export file":
             done = store(members.client(1), *command.split(), check=False, cwd=members.folder)
@@ -245,9 +247,9 @@ class StoreStatusTests(unittest.TestCase):
         client.stdin.write("other value\n")
         self.assertIn("out of service: opening", client.stdout.readline())
         with open(pipe, "w") as end:
-            boot.unlink()
-            boot.write_text("another\n")
-            end.write("another\n")
+            mark.unlink()
+            mark.write_text("running\n")
+            end.write("running\n")
         wait_for("it is ready", lambda: page(members.metrics_port(1), "/readyz")[0] == 200)
         self.assertEqual(client.communicate("other value\n", timeout=60)[0], "OK\n")
         self.assertEqual(members.ctl("get", "key").out, "key\nvalue\n")

@@ -20,7 +20,6 @@ import WriteAheadLog
                 ReplicaMember(id: $0, name: "m\($0)", peerHost: "", peerPort: 0)
             }, seed: 1)
         settings.isNewCluster = true
-        settings.keyspace.inMapBytesMax = -1
         settings.logSegmentBytes = 1 << 16
         let opened = try ReplicaOpening(settings).open()
         for index in UInt64(1)...12 {
@@ -31,10 +30,9 @@ import WriteAheadLog
             try opened.log.sync()
             _ = try opened.keyspace.apply([AppliedEntry(index: index, term: 1, command: command)])
             guard index == 6 else { continue }
-            try SnapshotFile.save(
-                opened.keyspace.snapshot(clusterID: 9), to: opened.directory.snapshot(index: 6))
+            _ = try opened.directory.saveSnapshot(of: opened.keyspace, clusterID: 9)
         }
-        if isClean { try opened.directory.closeCleanly(opened.keyspace) }
+        if isClean { try opened.keyspace.sync() }
         opened.log.close()
         opened.keyspace.stop()
         settings.isNewCluster = false
@@ -75,12 +73,12 @@ import WriteAheadLog
         #expect(isUnchanged)
         #expect(start["outcome"] == .string(plain.kind.rawValue))
         #expect(start["reasons"] == .array(plain.reasons.map(JSON.string)))
-        #expect(code != 0 || [.opens, .recovers].contains(plain.kind))
+        #expect(code != 0 || plain.kind == .opens)
     }
 
     @Test(arguments: [
         ("failed", "refuses"), ("removed", "refuses"), ("diverged", "catchesUp"),
-        ("conflict", "waits"), ("keyspace/crashes", "repairs"), ("cluster-version", "repairs"),
+        ("conflict", "waits"), ("keyspace/boot", "repairs"), ("cluster-version", "repairs"),
     ])
     func markersAreReported(file: String, outcome: String) throws {
         _ = try makeReplica(members: 3, isClean: true)

@@ -37,7 +37,7 @@ final class History {
             DirectoryLogFiles(path: directory.path + "/replica-1/log"), clusterID: Self.cluster,
             options: options
         ).log
-        try BootMark.markRunning(directory: replica + "/keyspace")
+        try KeyspaceMark.running.write(directory: replica + "/keyspace")
     }
 
     deinit {
@@ -49,7 +49,6 @@ final class History {
     func stop() throws {
         try keyspace.sync()
         keyspace.stop()
-        try BootMark.markClean(directory: replica + "/keyspace")
     }
 
     var archiver: LogArchiver {

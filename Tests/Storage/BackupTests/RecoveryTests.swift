@@ -67,10 +67,10 @@ import Testing
         for _ in 0..<50 { try history.step() }
         try history.stop()
         try history.directory.write(
-            "replica-1/keyspace/boot", Bytes("running another-boot\n".utf8))
+            "replica-1/keyspace/boot", Bytes("damaged\na bad page\n".utf8))
         let (result, hash) = try recovered(history)
         #expect(hash == history.states.last?.hash)
         #expect(result.base.hasSuffix("log alone"))
-        #expect(result.notes.first?.contains("when the machine stopped") == true)
+        #expect(result.notes.first?.contains("is damaged (a bad page)") == true)
     }
 }

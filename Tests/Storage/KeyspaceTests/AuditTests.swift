@@ -11,7 +11,6 @@ import Testing
             $0.packing = .eager
             $0.compactionRecordsPerApply = 2
             // Without a sparse tail, so that reading the file is quick.
-            $0.inMapBytesMax = -1
         }
         try fixture.directory.makeDirectory("torn")
         return fixture

@@ -6,58 +6,8 @@ import LMDB
 import TestSupport
 import Testing
 
-private func crashWithOpenFile(_ path: String) throws {
-    var options = Keyspace.Options()
-    options.mapBytes = 1 << 30
-    options.countsCrashes = true
-    let keyspace = try Keyspace.open(directory: path, options: options)
-    unsafe UnsafeMutablePointer<UInt8>(bitPattern: 8)?.pointee = 1
-    keyspace.stop()
-}
-
-/// As if a file had been written so long ago.
-private func age(_ path: String, hours: Int) throws {
-    let then = timeval(tv_sec: time(nil) - hours * 3600, tv_usec: 0)
-    var times = [then, then]
-    try #require(unsafe utimes(path, &times) == 0)
-}
-
 /// What becomes of a file with damage that no checksum of a record can tell.
 @Suite struct DamageTests {
-    // Exit tests can capture values since Swift 6.3.
-    #if compiler(>=6.3)
-        /// A damaged LMDB page may end the process; the second time the file is not opened again.
-        @Test func crashesInsideTheFileAreCounted() async throws {
-            let fixture = try Fixture()
-            for number in 0..<200 { try fixture.put("k\(number)", "value \(number)") }
-            fixture.keyspace.stop()
-            try BootMark.markRunning(directory: fixture.path)
-            let path = fixture.path
-            #expect(try BootMark.verdict(directory: path) == .trusted)
-            await #expect(processExitsWith: .signal(SIGSEGV)) { [path = path as String] in
-                try crashWithOpenFile(path)
-            }
-            // Of long ago, the first says nothing of the file.
-            try age(path + "/" + CrashCount.fileName, hours: 48)
-            await #expect(processExitsWith: .signal(SIGSEGV)) { [path = path as String] in
-                try crashWithOpenFile(path)
-            }
-            #expect(try BootMark.verdict(directory: path) == .trusted)
-            // The scrubber comes to the same page again an hour later.
-            try age(path + "/" + CrashCount.fileName, hours: 1)
-            // As with sanitizers and the backtracer, whose handler has to have its turn.
-            await #expect(processExitsWith: .exitCode(9)) { [path = path as String] in
-                signal(SIGSEGV) { _ in _exit(9) }
-                try crashWithOpenFile(path)
-            }
-            #expect(
-                try BootMark.verdict(directory: path)
-                    == .damaged("the process crashed 2 times with the file open"))
-            try BootMark.markClean(directory: path)
-            #expect(try BootMark.verdict(directory: path) == .trusted)
-        }
-    #endif
-
     /// LMDB would end the process with a bus error.
     @Test func aFileThatIsCutShortIsFoundWhenItIsOpened() throws {
         let fixture = try Fixture()
@@ -74,32 +24,22 @@ private func age(_ path: String, hours: Int) throws {
         }
     }
 
-    #if compiler(>=6.3)
-        @Test func aKilledProcessIsNoCrash() async throws {
-            let fixture = try Fixture()
-            fixture.keyspace.stop()
-            try BootMark.markRunning(directory: fixture.path)
-            for _ in 0..<3 {
-                await #expect(processExitsWith: .signal(SIGKILL)) {
-                    [path = fixture.path as String] in
-                    var options = Keyspace.Options()
-                    options.mapBytes = 1 << 30
-                    options.countsCrashes = true
-                    let keyspace = try Keyspace.open(directory: path, options: options)
-                    kill(getpid(), SIGKILL)
-                    keyspace.stop()
-                }
-            }
-            #expect(try BootMark.verdict(directory: fixture.path) == .trusted)
-        }
-    #endif
-
     @Test func theMarkKeepsTheReason() throws {
         let fixture = try Fixture()
-        try BootMark.markDamaged(directory: fixture.path, "table records,\nrevision 7")
+        #expect(try KeyspaceMark.read(directory: fixture.path) == nil)
+        try KeyspaceMark.damaged("table records,\nrevision 7").write(directory: fixture.path)
         #expect(
-            try BootMark.verdict(directory: fixture.path)
-                == .damaged("table records, revision 7"))
+            try KeyspaceMark.read(directory: fixture.path) == .damaged("table records, revision 7"))
+    }
+
+    @Test(arguments: [
+        ("running 7c9e\n", KeyspaceMark.running), ("clean 7c9e\n", .clean),
+        ("damaged 7c9e\na page\n", .damaged("a page")),
+    ])
+    func `A mark with a boot id is read`(text: String, mark: KeyspaceMark) throws {
+        let directory = TemporaryDirectory()
+        try directory.write("boot", Bytes(text.utf8))
+        #expect(try KeyspaceMark.read(directory: directory.path) == mark)
     }
 
     @Test(arguments: [0, 16, 20, 4096, 4096 + 16])

@@ -30,7 +30,7 @@ extension SeededRandom {
         _ count: Int, _ adjust: (inout Keyspace.Options) -> Void = { _ in }
     ) throws -> (Fixture, [Bytes]) {
         let fixture = try Fixture {
-            ($0.packing.deltas.plainBytesMax, $0.inMapBytesMax) = (0, -1)
+            $0.packing.deltas.plainBytesMax = 0
             adjust(&$0)
         }
         var random = SeededRandom(seed: 1)

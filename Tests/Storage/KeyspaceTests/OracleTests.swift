@@ -117,7 +117,7 @@ private final class Follower: Sendable {
         }
     }
 
-    @Test(arguments: 0..<40)
+    @Test(arguments: 0..<48)
     func randomOperationsAgreeWithTheModel(seed: Int) throws {
         let directory = TemporaryDirectory()
         var options = Keyspace.Options()
@@ -127,6 +127,9 @@ private final class Follower: Sendable {
         options.compactionRecordsPerApply = 3
         if seed % 2 == 1 { options.packing = .eager }
         if seed % 3 == 1 { (options.deletedKeysPerPage, options.recentEventBytesMax) = (1, 900) }
+        options.buffer.defersCommits = seed % 8 < 6
+        if seed % 5 == 0 { options.buffer.changeBytesMax = 6_000 }
+        var commits = SeededRandom(seed: UInt64(seed))
         var operations = RandomOperations(random: SeededRandom(seed: UInt64(seed)))
         var model = Model()
         var followers: [Follower] = []
@@ -150,6 +153,8 @@ private final class Follower: Sendable {
                 Self.expect(result, wanted, step: step)
             }
             try keyspace.packStep()
+            if commits.chance(1, in: 6) { _ = keyspace.beginCommit() }
+            if commits.chance(1, in: 4) { try keyspace.finishCommit() }
             for _ in 0..<3 {
                 let request = operations.rangeRequest(model)
                 #expect(keyspace.range(request) == model.range(request), "step \(step)")
@@ -175,7 +180,9 @@ private final class Follower: Sendable {
                     keyspace.stop()
                     try SnapshotFile.restore(file, into: path, replacing: true)
                 } else {
+                    try keyspace.sync()
                     keyspace.stop()
+                    #expect(try KeyspaceAudit.run(directory: path) == .whole)
                 }
                 keyspace = try Keyspace.open(directory: path, options: options)
                 #expect(keyspace.appliedIndex == index)

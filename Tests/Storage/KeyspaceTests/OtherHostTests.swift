@@ -27,7 +27,6 @@ import Testing
     private func fixture(pageBytes: Int) throws -> Fixture {
         let fixture = try Fixture { $0.packing = .eager }
         fixture.keyspace.stop()
-        try BootMark.discard(directory: fixture.path)
         try fixture.directory.write("keyspace/data.mdb", emptyFile(pageBytes: pageBytes))
         try fixture.reopen()
         return fixture
@@ -60,7 +59,6 @@ import Testing
             let command: Command = operations.command(model)
             for one in [moved, plain] { try one.apply(command) }
             try moved.keyspace.packStep()
-            try moved.keyspace.spareStep()
             if step == 100 { try moved.reopen() }
             if step == 200 { try moved.keyspace.defragment(in: moved.path + ".new") }
             if step % 50 == 0 { expectSame(moved.keyspace, plain.keyspace) }
@@ -75,23 +73,6 @@ import Testing
         try SnapshotFile.restore(snapshot, into: moved.path, replacing: true)
         try moved.reopen()
         expectSame(moved.keyspace, plain.keyspace)
-    }
-
-    @Test(arguments: pageSizes)
-    func `Spare pages are taken and released at any page size`(size: Int) throws {
-        let moved: Fixture = try fixture(pageBytes: size)
-        let large = String(repeating: "r", count: 900_000)
-        for _ in 0..<8 { try moved.put("release", large) }
-        try moved.delete("release")
-        _ = try moved.compact(try moved.put("kept", "yes"))
-        while try moved.keyspace.compactStep() {}
-        for _ in 0..<10 { try moved.put("kept", "yes") }
-        for _ in 0..<4 * SparePolicy.stepsPerWindow { try moved.keyspace.spareStep() }
-        #expect(moved.keyspace.sparePages > 0)
-        while moved.keyspace.sparePages > 0 { try moved.keyspace.releaseSparesStep() }
-        try moved.put("release", large)
-        #expect(try moved.text(.all) == ["kept=yes", "release=" + large])
-        #expect(try KeyspaceAudit.run(directory: moved.path) == .whole)
     }
 
     /// Only the first meta page says where the second one is.

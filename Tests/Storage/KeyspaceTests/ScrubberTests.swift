@@ -34,16 +34,6 @@ import Testing
         return scrubber.report
     }
 
-    /// Else two that have nothing to do with the file, hours apart, would cost a rebuild.
-    @Test func aWholePassClearsTheFileOfCrashes() throws {
-        let fixture = try Fixture { $0.countsCrashes = true }
-        let name = "keyspace/" + CrashCount.fileName
-        try fixture.put("k", "v")
-        try fixture.directory.write(name, [0x78])
-        try Self.scrub(fixture.keyspace)
-        #expect(try fixture.directory.read(name).isEmpty)
-    }
-
     @Test(arguments: [1, 3000, 1 << 30])
     func aPassSeesEverythingWhateverTheSlices(bytesMax: Int) throws {
         let fixture = try Self.filled()

@@ -32,7 +32,7 @@ import Testing
         #expect(try SnapshotFile.verify(file) == header)
         let target = fixture.directory.path + "/restored"
         #expect(try SnapshotFile.restore(file, into: target) == header)
-        #expect(try BootMark.isTrusted(directory: target))
+        #expect(try KeyspaceMark.read(directory: target) == .running)
         let restored = try Keyspace.open(directory: target)
         defer { restored.stop() }
         #expect(restored.revision == after - 1)
@@ -324,25 +324,6 @@ import Testing
         )
         #expect(try restored.leases().get().map(\.id) == [1, 2, 3])
         #expect(try restored.lease(2, keys: true).get().keys == [Bytes("leased".utf8)])
-    }
-
-    @Test func theBootMarkTellsWhetherTheFileCanBeTrusted() throws {
-        let fixture = try Fixture()
-        let path = fixture.path
-        try fixture.put("a", "1")
-        #expect(try !BootMark.isTrusted(directory: path))
-        try BootMark.markRunning(directory: path)
-        #expect(try BootMark.isTrusted(directory: path))
-        try fixture.directory.write("keyspace/boot", Bytes("running another-boot\n".utf8))
-        #expect(try !BootMark.isTrusted(directory: path))
-        try fixture.keyspace.sync()
-        try BootMark.markClean(directory: path)
-        #expect(try BootMark.isTrusted(directory: path))
-        fixture.keyspace.stop()
-        try BootMark.discard(directory: path)
-        #expect(TemporaryDirectory.entries(path) == [])
-        try fixture.reopen()
-        #expect(fixture.keyspace.appliedIndex == 0)
     }
 
     @Test func metaBlobsAreKept() throws {

@@ -152,37 +152,6 @@ private func seek(_ cursor: borrowing Cursor, below bound: String) throws -> Str
         #expect(refused)
     }
 
-    /// Pages are prepared ahead of a file that grows fast: never those that are in use.
-    @Test func filesGrowInLeapsAndKeepWhatTheyHave() throws {
-        var random = SeededRandom(seed: 1)
-        var kept: [(key: String, value: String)] = []
-        for _ in 0..<3 {
-            let environment = try Environment(path: directory.path)
-            for _ in 0..<60 {
-                let transaction = try environment.beginWrite()
-                let table = try transaction.create("t")
-                let countBefore = kept.count
-                for _ in 0..<(1 + random.below(12)) {
-                    let letter = String(UnicodeScalar(UInt8(97 + random.below(26))))
-                    let value = String(repeating: letter, count: 1 + random.below(100_000))
-                    kept.append((key: "\(kept.count)", value: value))
-                    try put(kept.last?.key ?? "", value, transaction, table)
-                }
-                if random.chance(3, in: 4) {
-                    try transaction.commit()
-                } else {
-                    kept.removeLast(kept.count - countBefore)
-                }
-            }
-            let transaction = try environment.beginWrite()
-            let table = try transaction.create("t")
-            for (key, value) in kept {
-                let found = try unsafe get(key, transaction.view, table)
-                #expect(found == value)
-            }
-        }
-    }
-
     @Test func errorsSayWhatWasBeingDone() throws {
         let error = #expect(throws: LMDBError.self) {
             _ = try Environment(path: directory.path + "/absent")

@@ -70,12 +70,10 @@ import Testing
         try #require(unsafe pwrite(file, &value, 8, off_t(offset)) == 8)
     }
 
-    /// Pages that were taken and given back at the end are never written: a file that is not
-    /// changed in its map is shorter than its meta page says, and in order.
+    /// Pages that were taken and given back at the end are never written: such a file is
+    /// shorter than its meta page says, and in order.
     @Test func aFileInOrderIsInOrderAfterEveryCommit() throws {
-        var options = Environment.Options()
-        options.inMapBytesMax = -1
-        let environment = try Environment(path: directory.path, options: options)
+        let environment = try Environment(path: directory.path)
         #expect(try damage() == nil)
         var random = SeededRandom(seed: 1)
         var short = 0

@@ -42,12 +42,12 @@ final class CoreFixture {
         environment.closeLog()
     }
 
-    /// A round, and further ones until the log has written everything.
+    /// A round, and further ones until the log and the keyspace's file have everything.
     func step(_ inputs: [ReplicaInput] = []) throws {
         try core.step(inputs, now: now)
         try core.checkInvariants()
-        while !environment.works.isEmpty {
-            try core.step(try environment.finishLog(), now: now)
+        while environment.hasWork {
+            try core.step(try environment.finishWork(), now: now)
             try core.checkInvariants()
         }
     }

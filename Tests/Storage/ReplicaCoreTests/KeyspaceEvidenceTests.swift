@@ -39,7 +39,7 @@ import WriteAheadLog
             directory: scratch.path, clusterID: 9, name: "a",
             members: [ReplicaMember(id: 1, name: "a", peerHost: "", peerPort: 0)], seed: 1)
         settings.isNewCluster = true
-        settings.keyspace.inMapBytesMax = -1
+        settings.keyspace.buffer.defersCommits = false
         settings.logSegmentBytes = 1 << 16
         settings.notice = { _ in }
         return try ReplicaOpening(settings).open()
@@ -101,7 +101,7 @@ import WriteAheadLog
         }
         for bytes in files {
             try scratch.write(Self.file, bytes)
-            if isClean { try BootMark.markClean(directory: directory.keyspace) }
+            if isClean { try KeyspaceMark.clean.write(directory: directory.keyspace) }
             try expectAllWrites()
         }
     }
@@ -126,12 +126,6 @@ import WriteAheadLog
         try expectAllWrites()
     }
 
-    @Test func crashesDoNotCondemnTheOnlyCopy() throws {
-        try loseTheBase()
-        try scratch.write("keyspace/crashes", [1, 1])
-        try expectAllWrites()
-    }
-
     @Test(arguments: [false, true]) func aUselessFileThatNothingCanReplaceIsKept(isOld: Bool) throws
     {
         try loseTheBase()
@@ -143,13 +137,6 @@ import WriteAheadLog
             #expect(failure?.exitCode == 72)
             #expect(try scratch.read("keyspace.damaged/data.mdb") == bytes)
         }
-    }
-
-    @Test func aPowerCutLeavesNoSecondFile() throws {
-        try scratch.write(Self.file, Bytes(images[11][..<20_000]))
-        try mark("running another-boot\n")
-        try expectAllWrites()
-        #expect(!FileSystem.exists(directory.damagedKeyspace))
     }
 
     @Test(arguments: ["running another-boot\n", "clean x\n", "damaged x\n", ""])
@@ -171,7 +158,7 @@ import WriteAheadLog
     func theFileOfAnOlderReleaseGetsASeal(isClean: Bool, isOnlyCopy: Bool) throws {
         if isOnlyCopy { try loseTheBase() }
         try alter("blob/seal") { _ in nil }
-        if isClean { try BootMark.markClean(directory: directory.keyspace) }
+        if isClean { try KeyspaceMark.clean.write(directory: directory.keyspace) }
         try scratch.write("keyspace/witness", [])
         try expectAllWrites()
         #expect(FileSystem.exists(directory.keyspace + "/witness") == (isClean || isOnlyCopy))

@@ -168,7 +168,7 @@ import WriteAheadLog
         }
         #expect(throws: ReplicaFailure.self) { try ReplicaOpening(settings).open() }
         #expect(uses.withLock { $0 } == 3)
-        #expect(try BootMark.verdict(directory: directory.keyspace) == .unsynced)
+        #expect(try KeyspaceMark.read(directory: directory.keyspace) == nil)
         #expect(try self.open() == 6)
     }
 

@@ -42,6 +42,20 @@ final class RecordingEnvironment: ReplicaEnvironment, @unchecked Sendable {
         return batch.reports(wal)
     }
 
+    /// While true, a commit that has begun does not end.
+    var holdsCommits = false
+    private var committing: Keyspace?
+    var hasWork: Bool { !works.isEmpty || committing != nil && !holdsCommits }
+    func finishCommit(of keyspace: Keyspace) { committing = keyspace }
+
+    /// Does all that waits. Returns what the core hears of it.
+    func finishWork() throws -> [ReplicaInput] {
+        let reports = works.isEmpty ? [] : try finishLog()
+        guard !holdsCommits, let keyspace = committing.take() else { return reports }
+        try keyspace.finishCommit()
+        return reports + [.committed(nil)]
+    }
+
     func closeLog() { wal.close() }
 
     /// The newest batch of reads that a member was asked to confirm.
@@ -63,7 +77,11 @@ final class RecordingEnvironment: ReplicaEnvironment, @unchecked Sendable {
     /// How often the log was told to give back its reserves.
     private(set) var shrinks = 0
 
+    /// Up to where the log was let go.
+    private(set) var marks: [SnapshotMark] = []
+
     func log(_ work: LogWork) {
+        if case .snapshot(let mark) = work { marks.append(mark) }
         works.append(work)
         if case .shrink = work { shrinks += 1 }
     }
@@ -136,7 +154,6 @@ final class RecordingEnvironment: ReplicaEnvironment, @unchecked Sendable {
         try directory.noteConflict(reason)
     }
     func noteDivergence(_ reason: String) throws(ReplicaFailure) {}
-    func closeCleanly(_ keyspace: Keyspace) throws(ReplicaFailure) {}
     func stop() {}
     func refuseInputs(_ error: StoreError) {}
 }

@@ -22,10 +22,9 @@ import WriteAheadLog
         try await cluster.mustPut(writer, "last", "\(count)")
     }
 
-    /// As if the replica had not been stopped, under another boot id: its keyspace is in doubt.
-    private func cutPower(_ cluster: TestCluster, _ index: Int) throws {
-        try cluster.write(
-            index, "keyspace/boot", "running 00000000-0000-0000-0000-000000000000\n")
+    /// Without its mark, a keyspace is rebuilt wherever that is possible.
+    private func doubtKeyspace(_ cluster: TestCluster, _ index: Int) throws {
+        try cluster.write(index, "keyspace/boot", "")
     }
 
     @Test func aLaggingFollowerGetsASnapshot() async throws {
@@ -118,34 +117,30 @@ import WriteAheadLog
         try await cluster.end()
     }
 
-    /// The directory as a power cut leaves it: the newest log is there, the keyspace file is of
-    /// unknown age, and the boot id is another.
-    @Test func afterACrashOfTheSystemTheKeyspaceIsRebuilt() async throws {
-        let cluster = try TestCluster()
+    /// A lone replica has its snapshot for that, and one of three has its peers.
+    @Test(arguments: [1, 3]) func aUselessKeyspaceIsRebuilt(members: Int) async throws {
+        let cluster = try TestCluster(members)
         cluster.adjust = tight
         try cluster.startAll()
         try await fill(cluster, 0, 150)
-        for index in 0..<3 { cluster.stop(index) }
-        for index in 0..<3 {
-            try cutPower(cluster, index)
-            try cluster.write(index, "keyspace/data.mdb", "not to be read")
-        }
-        for index in 0..<3 { try cluster.start(index) }
+        cluster.stop(0)
+        try cluster.write(0, "keyspace/data.mdb", "not to be read")
+        try cluster.start(0)
         #expect(try await cluster.mustGet(0, "last") == "150")
-        #expect(try await cluster.mustGet(1, "k149") != nil)
-        #expect(cluster[2].status.members.count == 3)
-        try await cluster.mustPut(2, "b", "2")
+        #expect(try await cluster.mustGet(0, "k149") != nil)
+        #expect(cluster[0].status.members.count == members)
+        try await cluster.mustPut(0, "b", "2")
         try await cluster.end()
     }
 
     /// An older build must not begin anew: it would give up the log.
     @Test func aSnapshotOfANewerFormatEndsTheStart() async throws {
-        let cluster = try TestCluster()
+        let cluster = try TestCluster(2)
         cluster.adjust = tight
         try cluster.startAll()
         try await fill(cluster, 0, 150)
         cluster.stop(0)
-        try cutPower(cluster, 0)
+        try doubtKeyspace(cluster, 0)
         let directory = ReplicaDirectory(cluster.directory(0))
         let file = directory.snapshot(index: try #require(try directory.snapshotIndexes().last))
         let version = try setVersion(of: file, to: 200)
@@ -204,7 +199,7 @@ import WriteAheadLog
         try await new.mustPut(1, "more", "1")
         for index in 0..<3 { new.stop(index) }
         for index in 0..<3 {
-            try cutPower(new, index)
+            try doubtKeyspace(new, index)
         }
         for index in 0..<3 { try new.start(index) }
         #expect(try await new.mustGet(0, "more") == "1")

@@ -1,5 +1,15 @@
-/// What a rebuild of the state begins with: a snapshot file that the log reaches back to.
+/// What the log has to reach back to: the keyspace's file, and in a replica that its cluster cannot
+/// do without, also a snapshot file to rebuild that from.
 public enum LogReach {
+    /// - Parameter committed: the entry that the keyspace's file is at.
+    public static func check(_ replica: Int, released: UInt64, committed: UInt64) throws(Violation)
+    {
+        guard released > committed else { return }
+        throw .correctness(
+            "replica \(replica) could not start again: the log is released up to entry "
+                + "\(released), and the keyspace's file is at \(committed)")
+    }
+
     /// - Parameters:
     ///   - released: the entry before the first that the log may hold.
     ///   - snapshots: the entries that snapshot files are there for.

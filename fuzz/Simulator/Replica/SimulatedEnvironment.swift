@@ -50,7 +50,7 @@ final class SimulatedEnvironment: ReplicaEnvironment, @unchecked Sendable {
     var isDefragmenting: Bool = false
     var defragmentation: Defragmentation?
     /// A snapshot file being written.
-    var saving: SnapshotStream?
+    var saving: (stream: SnapshotStream, keyspace: Keyspace)?
     /// Snapshots on their way, by the receiver's number.
     var sending: [(to: Int, transfer: SnapshotTransfer)] = []
 
@@ -155,6 +155,10 @@ final class SimulatedEnvironment: ReplicaEnvironment, @unchecked Sendable {
         for read in reads { world.serve(read, keyspace, replica) }
     }
 
+    // MARK: Keyspace
+
+    func finishCommit(of keyspace: Keyspace) { world.scheduleCommit(of: keyspace, replica) }
+
     // MARK: Snapshots
 
     func saveSnapshot(of keyspace: Keyspace) { world.saveSnapshot(of: keyspace, replica, self) }
@@ -227,10 +231,6 @@ final class SimulatedEnvironment: ReplicaEnvironment, @unchecked Sendable {
     func noteDivergence(_ reason: String) throws(ReplicaFailure) {
         world.checkDivergence(replica, reason)
         try replica.directory.noteDivergence(reason)
-    }
-
-    func closeCleanly(_ keyspace: Keyspace) throws(ReplicaFailure) {
-        try replica.directory.closeCleanly(keyspace)
     }
 
     func defragment(_ keyspace: Keyspace) {

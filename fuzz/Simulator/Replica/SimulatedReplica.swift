@@ -70,6 +70,17 @@ final class SimulatedReplica {
     /// be made again: so it counts until it is overwritten, in another life of its segment too.
     var isDamaged: Bool { files.isHarmed }
 
+    /// The others were a quorum without it at some time, so it may have no snapshot of its own.
+    var reliesOnPeers: Bool = false
+    /// The entry before the first that its log may hold.
+    var releasedIndex: UInt64 = 0
+    /// Whether a snapshot file and the log could take the keyspace's place.
+    var canRebuild: Bool {
+        releasedIndex == 0
+            || (try? directory.snapshotIndexes())?.contains {
+                releasedIndex <= $0 && $0 <= durable.lastIndex
+            } == true
+    }
     /// The keyspace file that was damaged. What a rebuild puts in its place is another one.
     var rottenFile: UInt64?
     /// What was done to it last.

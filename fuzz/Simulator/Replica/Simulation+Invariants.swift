@@ -60,8 +60,14 @@ extension Simulation {
             return
         }
         do throws(Violation) {
+            let released: UInt64 = environment.log.releasedIndex
+            if isKept, let committed = environment.keyspace?.committedState {
+                try LogReach.check(
+                    replica.number, released: released, committed: committed.appliedIndex)
+            }
+            guard !replica.reliesOnPeers else { return }
             try LogReach.check(
-                replica.number, released: environment.log.releasedIndex, snapshots: snapshots,
+                replica.number, released: released, snapshots: snapshots,
                 applied: isKept ? environment.keyspace?.appliedIndex : nil)
         } catch {
             violation = error

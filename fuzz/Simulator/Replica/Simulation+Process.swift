@@ -23,7 +23,10 @@ extension Simulation {
         replica.settings.keyspace.onDamage = { world.value.damaged(number, epoch, $0) }
         // Before the opening, which may be the one read that goes wrong. What is left behind damage
         // can be rebuilt from nothing else while it lasts.
-        let isDamaged = replica.isDamaged || replica.hasLostTail
+        let isKeyspaceLost: Bool =
+            replica.rottenFile != nil && replica.reliesOnPeers && !replica.canRebuild
+            && replica.rottenFile == KeyspaceRot.identity(of: replica.keyspaceFile)
+        let isDamaged = replica.isDamaged || replica.hasLostTail || isKeyspaceLost
         let opened: OpenedReplica
         do throws(ReplicaFailure) {
             opened = try ReplicaOpening(replica.settings).open()
@@ -133,6 +136,10 @@ extension Simulation {
         guard let process = replica.process else { return }
         if process.core.memberID != 0 { replica.lastMemberID = process.core.memberID }
         process.environment.endDefragmenting()
+        replica.releasedIndex = process.environment.log.releasedIndex
+        if process.environment.keyspace?.bufferLoad.isEmpty == false {
+            coverage.noteReached(.lostBuffer, times: 1)
+        }
         process.environment.keyspace?.stop()
         replica.process = nil
         replica.roundAt = .max
@@ -140,19 +147,15 @@ extension Simulation {
         replica.pausedUntil = 0
     }
 
-    /// The power fails: what was not synced may be lost or torn, and the keyspace file is not to
-    /// be trusted, which the next start sees by the boot id.
+    /// The power fails: what was not synced may be lost or torn, and so may the note of the applied
+    /// entry.
     func cutPower(_ replica: SimulatedReplica) {
         if replica.issued != replica.durable { coverage.noteReached(.unsyncedCrash, times: 1) }
         end(replica)
         replica.files.crash(&random)
-        let mark = replica.directory.keyspace + "/" + BootMark.fileName
-        guard FileSystem.exists(mark), !tearKeyspace(replica) else { return }
-        do {
-            try FileSystem.replace(mark, Array("running an-earlier-boot\n".utf8))
-        } catch {
-            violation = .correctness("cannot write \(mark): \(error)")
-        }
+        tearKeyspace(replica)
+        guard now.isMultiple(of: 2) else { return }
+        FileSystem.leave(replica.directory.keyspace + "/" + AppliedNote.fileName, [])
     }
 
     // MARK: After each round
@@ -199,6 +202,9 @@ extension Simulation {
             try RaftInvariants.window(
                 to: peer.id, appends: peer.appendsInFlight,
                 max: replica.settings.inflightMessagesMax)
+        }
+        if raft.appliedMembership.isQuorum({ [id = raft.id] in $0 != id }) {
+            replica.reliesOnPeers = true
         }
         if process.membership != raft.membership {
             if raft.hasCommittedInTerm, let before = process.membership {

@@ -34,6 +34,8 @@ extension Simulation {
         guard process.scrubber.report.isComplete else { return }
         // The pass began after the damage was done. What was hit has to be in use no more.
         if replica.isRotten, let rot = replica.rot {
+            // The pass saw the file through the buffer.
+            try? keyspace.sync()
             let isLeft = rot.isThere(in: replica.keyspaceFile)
             try KnownHarm.checkPass(replica.number, left: isLeft ? rot.table : nil)
         }
@@ -59,9 +61,9 @@ extension Simulation {
 
     /// As `ScrubService` has it.
     private func isMissingNothing(_ replica: SimulatedReplica) -> Bool {
-        guard let applied = replica.process?.environment.keyspace?.appliedIndex else {
-            return false
-        }
+        let keyspace: Keyspace? = replica.process?.environment.keyspace
+        try? keyspace?.sync()
+        guard let applied = keyspace?.committedState?.appliedIndex else { return false }
         let survey = try? LogScan.survey(replica.files, clusterID: Self.clusterID) { _ in }
         return survey?.isMissingNothing(ifApplied: applied) ?? false
     }

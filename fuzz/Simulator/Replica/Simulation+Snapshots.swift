@@ -16,7 +16,7 @@ extension Simulation {
         of keyspace: Keyspace, _ replica: SimulatedReplica, _ environment: SimulatedEnvironment
     ) {
         do throws(KeyspaceError) {
-            environment.saving = try keyspace.snapshot(clusterID: Self.clusterID)
+            environment.saving = (try keyspace.snapshot(clusterID: Self.clusterID), keyspace)
         } catch {
             return tell(replica, .snapshotSaved(.failure(error)))
         }
@@ -28,12 +28,12 @@ extension Simulation {
     }
 
     func finishSave(_ replica: SimulatedReplica) {
-        guard let environment = replica.process?.environment, let stream = environment.saving
+        guard let environment = replica.process?.environment,
+            let (stream, keyspace) = environment.saving
         else { return }
         environment.saving = nil
-        let path = replica.directory.snapshot(index: stream.header.index)
         do throws(KeyspaceError) {
-            let header = try SnapshotFile.save(stream, to: path)
+            let header = try replica.directory.save(stream, of: keyspace)
             trace("\(replica.number) saved a snapshot at \(header.index)")
             tell(replica, .snapshotSaved(.success(header)))
         } catch {

@@ -3,18 +3,19 @@ import Glibc
 import LMDB
 
 extension Simulation {
-    /// Makes some power cuts those of the volume alone: the boot id stays, and a page of the last
-    /// transaction has its earlier content, in which every checksum holds. False if not this one.
-    func tearKeyspace(_ replica: SimulatedReplica) -> Bool {
+    /// Makes some power cuts those of a disk that does not keep what was synced: a page of the last
+    /// transaction has its earlier content, in which every checksum holds. Any number of replicas
+    /// may lose power at once, so this spares those that could not rebuild their keyspaces.
+    func tearKeyspace(_ replica: SimulatedReplica) {
         var random = SeededRandom(seed: now)
-        guard random.chance(1, in: 2), !replica.isRotten,
+        guard random.chance(1, in: 2), !replica.isRotten, replica.canRebuild,
             let file = try? PageFile(replica.keyspaceFile)
-        else { return false }
+        else { return }
         let table: String = ["current", "current", "history", "records", "meta"][random.below(5)]
         let states: [Set<UInt64>] = file.metas().metas.map { Self.leaves(of: table, $0, file) }
         guard states.count == 2, let new = states[0].subtracting(states[1]).min(),
             let old = states[1].subtracting(states[0]).min()
-        else { return false }
+        else { return }
         let descriptor: Int32 = unsafe open(file.path, O_RDWR | O_CLOEXEC)
         defer { close(descriptor) }
         // All but the page's number.
@@ -22,9 +23,8 @@ extension Simulation {
         var page = Bytes(repeating: 0, count: count)
         guard unsafe pread(descriptor, &page, count, Int(old) * file.pageBytes + 8) == count,
             unsafe pwrite(descriptor, page, count, Int(new) * file.pageBytes + 8) == count
-        else { return false }
-        trace("the volume of \(replica.number) loses a page of \(table), without a reboot")
-        return true
+        else { return }
+        trace("the volume of \(replica.number) loses a page of \(table)")
     }
 
     private static func leaves(

@@ -12,6 +12,7 @@ extension Simulation {
         else { return }
         do throws(KeyspaceError) {
             try keyspace.bumpRevision(by: Int64(1 + random.below(3)), markCompacted: false)
+            try keyspace.sync()
         } catch {
             throw .correctness("cannot change the state of \(victim.number): \(error)")
         }

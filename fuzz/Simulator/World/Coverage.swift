@@ -53,6 +53,8 @@ public struct Coverage: Sendable, Hashable {
         case conflictAlarm
         /// A quorum served after the operator had acted while a follower's disk hung.
         case servedWithHungDisk
+        /// Entries were applied while a commit ran; a process ended with some that no file had.
+        case appliedDuringCommit, lostBuffer
     }
 
     /// Row by fault in the order of `FaultKind.allCases`; then a number for each finding, and for

@@ -76,6 +76,11 @@ public struct Scenario: Sendable {
     public private(set) var hasReadLeases = false
     var recentEventBytesMax = 2_048
     var compactionRecords = 20
+    /// Of the keyspace's buffer.
+    private var commitBytes: Int = 32 << 10
+    private var commitMilliseconds: UInt64 = 1_000
+    /// Whether each batch of several changes goes to the file in pieces.
+    private var splitsChanges: Bool = false
     /// In a third of the runs. Not drawn by itself, so that recorded seeds keep their events.
     private var packsRecords: Bool { recentEventBytesMax == 2_000 }
     /// How long a snapshot may be on its way, in microseconds.
@@ -117,6 +122,9 @@ public struct Scenario: Sendable {
         isOfMembers = random.chance(1, in: 4)
         isOfDamage = !isOfMembers && random.chance(1, in: 4)
         hangsDisks = random.chance(1, in: 8)
+        commitBytes = [8 << 10, 32 << 10, 1 << 20][random.below(3)]
+        commitMilliseconds = [50, 1_000, 30_000][random.below(3)]
+        splitsChanges = random.chance(1, in: 8)
         if isOfDamage { faults += [FaultKind.bitRot, .powerCut].filter { !faults.contains($0) } }
         guard isOfMembers else { return }
         faults += [FaultKind.churn, .rashChange].filter { !faults.contains($0) }
@@ -216,6 +224,11 @@ public struct Scenario: Sendable {
         settings.uncommittedBytesMax = uncommittedBytesMax
         settings.keyspace.recentEventBytesMax = recentEventBytesMax
         settings.keyspace.compactionRecordsPerApply = compactionRecords
+        settings.keyspace.buffer.commitBytes = commitBytes
+        settings.commitMilliseconds = commitMilliseconds
+        if splitsChanges {
+            (settings.keyspace.buffer.changeBytesMax, settings.keyspace.deletedKeysPerPage) = (0, 1)
+        }
         if packsRecords { settings.keyspace.packing = .eager }
         settings.hashCheckMilliseconds = hashCheckMilliseconds
         // Five election timeouts, which many partitions outlast.

@@ -46,7 +46,8 @@ extension Simulation {
         case .syncError, .bitRot, .spareRot, .misdirectedWrite, .misread, .keyspaceRot,
             .wrongState, .lostDirectory, .churn:
             // After members were changed, the quorum may need everybody for a while.
-            (scenario.replicas >= 3 && canSpareOne || fault == .keyspaceRot || fault == .churn)
+            (scenario.replicas >= 3 && canSpareOne || fault == .churn
+                || fault == .keyspaceRot && !victim.reliesOnPeers)
                 && (lastChurn == 0 || now > lastChurn + 10_000_000 || fault == .churn)
                 && replicas.allSatisfy { $0.isSettled && !$0.isDamaged && !$0.isRotten }
                 && replicas.allSatisfy { !$0.files.isHarmedWhereUnused && !$0.isWrong }

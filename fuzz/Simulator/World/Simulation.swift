@@ -282,6 +282,8 @@ public final class Simulation {
             try finishLogBatch(replica)
         case .served(let read, let keyspace, let number, let epoch):
             if live(number, epoch, event) != nil { read.done(.success(keyspace)) }
+        case .commitDone(let keyspace, let number, let epoch):
+            if let replica = live(number, epoch, event) { finishCommit(of: keyspace, replica) }
         case .snapshotSaved(let number, let epoch):
             if let replica = live(number, epoch, event) { finishSave(replica) }
         case .snapshotStreamed(let number, let to, let epoch):

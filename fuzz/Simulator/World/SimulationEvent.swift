@@ -13,6 +13,7 @@ enum SimulationEvent: Sendable {
     case found(UInt64, token: UInt64, Int, epoch: Int)
     case logDone(Int, epoch: Int)
     case served(PendingRead, Keyspace, Int, epoch: Int)
+    case commitDone(Keyspace, Int, epoch: Int)
     case snapshotSaved(Int, epoch: Int)
     case snapshotStreamed(Int, to: Int, epoch: Int)
     case linkCheck(Int, epoch: Int)

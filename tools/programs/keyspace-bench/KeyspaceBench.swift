@@ -17,7 +17,9 @@ struct Place: ParsableArguments {
 
     func open() throws -> Keyspace {
         _ = unsafe mkdir(directory, 0o700)
-        return try Keyspace.open(directory: directory)
+        var options = Keyspace.Options()
+        options.buffer.defersCommits = true
+        return try Keyspace.open(directory: directory, options: options)
     }
 }
 
@@ -86,6 +88,7 @@ struct Load: ParsableCommand {
                 )
             }
         }
+        try keyspace.sync()
         figure("writes a second", Double(keys * versions) / seconds(since: start), "/s")
         figure("private memory after the load", privateMegabytes(), "MB", goal: 150)
         figure("file", Double(keyspace.fileUsage().bytes) / 1e6, "MB")
@@ -110,6 +113,7 @@ struct Open: ParsableCommand {
         count.countOnly = true
         figure("keys", Double(try keyspace.range(count).get().count), "")
         figure("private memory", privateMegabytes(), "MB")
+        try keyspace.sync()
         keyspace.stop()
     }
 }
@@ -154,6 +158,7 @@ struct Compaction: ParsableCommand {
         figure("file at the end / halfway", Double(usage.bytes) / Double(halfway), "x", goal: 1.05)
         figure("(file - 256 MB) / keys and values retained, at most", worst, "x", goal: 2.5)
         figure("private memory", privateMegabytes(), "MB")
+        try keyspace.sync()
         keyspace.stop()
     }
 }
@@ -188,6 +193,7 @@ struct Leases: ParsableCommand {
                 })
         }
         figure("all leases and keys are gone", seconds(since: start), "s", goal: 3)
+        try keyspace.sync()
         keyspace.stop()
     }
 }

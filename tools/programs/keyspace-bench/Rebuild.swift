@@ -3,7 +3,7 @@ import Basics
 import Glibc
 import Keyspace
 
-/// The part of a restart after a power cut that grows with the data.
+/// The part of a rebuild, or of a new member's start, that grows with the data.
 struct Rebuild: ParsableCommand {
     static let configuration = CommandConfiguration(
         abstract: "Rebuild a keyspace from a snapshot file, creating the file if absent.")
@@ -21,7 +21,7 @@ struct Rebuild: ParsableCommand {
         figure("made anew from the snapshot", seconds(since: start), "s")
         figure("keys", Double(header.keys), "")
         figure("private memory", privateMegabytes(), "MB")
-        try BootMark.discard(directory: made)
+        for name in [Keyspace.fileName, "lock.mdb"] { unsafe unlink("\(made)/\(name)") }
     }
 
     private func fill(_ snapshot: String) throws {

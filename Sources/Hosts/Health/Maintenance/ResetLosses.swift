@@ -49,9 +49,11 @@ package enum ResetLosses {
     /// cannot be read gives none.
     private static func claims(replicas: [String]) -> [String: String] {
         var claims: [String: String] = [:]
-        for folder in replicas.map({ $0 + "/keyspace" })
-        where claims.isEmpty && (try? BootMark.isTrusted(directory: folder)) == true {
-            _ = try? KeyspaceInspector(directory: folder).values(
+        for replica in replicas where claims.isEmpty {
+            let folder: String = replica + "/keyspace"
+            // A torn file could crash LMDB.
+            guard (try? KeyspaceAudit.run(directory: folder)) != nil else { continue }
+            _ = try? KeyspaceInspector(directory: folder, replica: replica).values(
                 ResourceKind.persistentVolume.prefix(), revision: 0
             ) { found in
                 guard let json = try? StoredValue(found.value).decode() else { return }

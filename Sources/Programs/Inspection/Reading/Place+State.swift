@@ -10,6 +10,9 @@ extension Place {
     /// Calls `body` with a folder that LMDB can open. Where no table of readers can be joined, that
     /// is a temporary one with a link, so that nothing is created beside the file.
     func withKeyspace<Value>(_ body: (String) throws -> Value) throws -> Value {
+        if !isLive, try UnfinishedChange.exists(in: Files.folder(of: file)) {
+            return try withRolledBackCopy(body)
+        }
         guard let lockFile, unsafe access(lockFile, W_OK) == 0 else {
             guard let real = Files.resolved(file) else { return try body(keyspacePath) }
             if isLive { throw DumpError("\(file) is in use, and its lock.mdb is not writable") }
@@ -21,6 +24,33 @@ extension Place {
         }
         let given: String = Files.folder(of: file)
         return try body(Files.exists(given + "/lock.mdb") ? given : Files.folder(of: lockFile))
+    }
+
+    /// For a replica that ended in the middle of a large change.
+    private func withRolledBackCopy<Value>(_ body: (String) throws -> Value) throws -> Value {
+        try TemporaryFolder.use(orElse: ["/var/tmp"]) { folder in
+            try copyKeyspace(into: folder)
+            try UnfinishedChange.rollBack(in: folder)
+            return try naming("\(folder)/\(Keyspace.fileName)", as: file) { try body(folder) }
+        }
+    }
+
+    func copyKeyspace(into folder: String) throws {
+        try HostProgram.output(
+            "cp", ["--no-preserve=mode", "--", file, "\(folder)/\(Keyspace.fileName)"],
+            within: HostProgram.bulkDeadline)
+    }
+
+    /// Opens the keyspace, with what its replica has applied since the file's last commit.
+    func inspector() throws -> KeyspaceInspector {
+        let replica: String = Files.folder(of: file) + "/.."
+        let isOwn: Bool =
+            Files.resolved(file) == Files.resolved("\(replica)/keyspace/\(Keyspace.fileName)")
+        let found: String? = kind == .replica ? path : isOwn ? replica : nil
+        return try withKeyspace {
+            try KeyspaceInspector(
+                directory: $0, replica: found.flatMap { Files.isDirectory($0 + "/log") ? $0 : nil })
+        }
     }
 
     /// Calls `body` with a snapshot file: the place itself, or a copy of the one in a backup.

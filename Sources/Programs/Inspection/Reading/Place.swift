@@ -158,10 +158,7 @@ struct Place {
     /// One that does not open counts as the oldest.
     private static func newest(_ replicas: [String]) -> String? {
         let applied: [UInt64] = replicas.map { path in
-            let summary: KeyspaceInspector.Summary? = try? Place(path).withKeyspace {
-                try KeyspaceInspector(directory: $0).summary()
-            }
-            return summary?.state.appliedIndex ?? 0
+            (try? Place(path).inspector().summary())?.state.appliedIndex ?? 0
         }
         return zip(replicas, applied).max { $0.1 < $1.1 }?.0
     }

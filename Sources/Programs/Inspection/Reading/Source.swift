@@ -260,7 +260,7 @@ final class Source {
             } else if place.kind == .folder {
                 try replayFolder()
             } else {
-                try place.withKeyspace { try KeyspaceInspector(directory: $0) }
+                try place.inspector()
             }
         opened = keyspace
         return keyspace

@@ -12,8 +12,7 @@ struct StartReport {
 
     private var outcome: StartOutcome { trial.outcome }
 
-    /// A rebuild after a power cut is routine, and no damage.
-    var isFault: Bool { outcome.kind != .opens && outcome.kind != .recovers }
+    var isFault: Bool { outcome.kind != .opens }
 
     func write(to output: Output) {
         output.line(
@@ -33,7 +32,6 @@ struct StartReport {
         case .opens where !outcome.canRebuild:
             "a server would start, but its snapshots and log could not rebuild the keyspace"
         case .opens: "a server would start on these files as they are"
-        case .recovers: "a server would rebuild the keyspace, which was open when its host stopped"
         case .repairs: "a server would start after a repair"
         case .catchesUp: "a server would start, and needs data from the other members"
         case .waits: "a server would run, but serve nothing"
@@ -46,7 +44,7 @@ struct StartReport {
         switch outcome.kind {
         case .opens where hasDamage || !outcome.canRebuild:
             "check the disk, and save a copy once it runs: martlet store snapshot save FILE"
-        case .opens, .recovers: nil
+        case .opens: nil
         case .repairs: "start the server, which does this by itself, and check the disk"
         case .catchesUp where trial.hasPeers:
             "start the server, and stop no other member until it has caught up"

@@ -33,14 +33,13 @@ struct StoreRescue {
             first = .failure(error)
         }
         let found: Salvage? = try? first.get()
-        let isSynced: Bool = (try? BootMark.isTrusted(directory: place.keyspacePath)) == true
-        guard place.kind == .replica, !place.isLive || found?.isComplete != true else {
+        guard place.kind == .replica else {
             (file, header, salvage) = (intact, try first.get().header, found)
             return
         }
         let log: ReplicaLog? = try? ReplicaLog.scan(place.path + "/log", .goOn)
         let rebuild = Rebuild(place: place, log: log, keyspace: found?.header, scratch: scratch)
-        let isSound: Bool = found?.isComplete == true && isSynced
+        let isSound: Bool = found?.isComplete == true && (place.isLive || place.passesAudit)
         let isNeeded: Bool = !isSound || rebuild.lastIndex > found?.header.index ?? 0
         let rebuilt: SnapshotHeader? =
             isNeeded ? try rebuild.run(sound: isSound ? intact : nil) : nil
@@ -53,11 +52,12 @@ struct StoreRescue {
                 first = .success(try place.salvage(to: intact, also: rebuild.path))
             }
             (file, header, salvage) = (intact, try first.get().header, try first.get())
-            if !isSynced {
+            if found?.isComplete == true, !isSound {
                 losses.append("any pages that the keyspace had not written to the disk")
             }
         }
-        note(log, commit: rebuild.commit)
+        // A running replica's log goes on, and what it has later is no loss.
+        if !place.isLive || !isSound { note(log, commit: rebuild.commit) }
     }
 
     private mutating func note(_ log: ReplicaLog?, commit: UInt64) {
@@ -133,6 +133,13 @@ struct StoreRescue {
     }
 }
 
+extension Place {
+    /// Entries can be intact one by one, and yet be of different transactions.
+    fileprivate var passesAudit: Bool {
+        (try? withKeyspace { try KeyspaceAudit.run(directory: $0) }) != nil
+    }
+}
+
 /// Applies a replica's log to the newest of its states that is intact.
 private struct Rebuild {
     let place: Place
@@ -144,7 +151,12 @@ private struct Rebuild {
 
     var path: String { scratch + "/rebuilt.snapshot" }
     var commit: UInt64 {
-        max(log?.hardState.commit ?? 0, log?.mark.index ?? 0, keyspace?.index ?? 0)
+        let note: AppliedNote? = try? AppliedNote.read(directory: place.keyspacePath)
+        let isHeld: Bool =
+            log?.entries.contains { ($0.index, $0.term) == (note?.index, note?.term) } ?? false
+        return max(
+            log?.hardState.commit ?? 0, log?.mark.index ?? 0, keyspace?.index ?? 0,
+            isHeld || note?.isOriginal == true ? note?.index ?? 0 : 0)
     }
     var lastIndex: UInt64 { max(log?.entries.last?.index ?? 0, commit) }
 

@@ -24,6 +24,11 @@ struct ReplicaDouble {
         if Files.exists(original.keyspace) {
             try copySmallFiles(from: original.keyspace, to: copy.keyspace)
             try makeKeyspace()
+            // A start heeds the original where it would not heed a copy.
+            if let note = try AppliedNote.read(directory: original.keyspace), note.isOriginal {
+                _ = try AppliedNoteFile(
+                    directory: copy.keyspace, index: note.index, term: note.term)
+            }
         }
         if Files.exists(original.damagedKeyspace) {
             try Files.makeDirectories(copy.damagedKeyspace)
@@ -31,8 +36,7 @@ struct ReplicaDouble {
         try link(".wal", from: original.log, to: copy.log)
     }
 
-    /// Those that a start reads have no dot in their names. The count of crashes expires by its
-    /// file's time, so times are kept.
+    /// Those that a start reads have no dot in their names.
     private func copySmallFiles(from folder: String, to target: String) throws {
         try Files.makeDirectories(target)
         for name in try Files.entriesIfPresent(folder) where !name.contains(".") {
@@ -42,7 +46,6 @@ struct ReplicaDouble {
                 continue
             }
             try Files.write(try Files.read(old, bytesMax: Self.smallBytesMax), to: new)
-            unsafe utimensat(AT_FDCWD, new, [status.st_atim, status.st_mtim], 0)
         }
     }
 
@@ -62,9 +65,7 @@ struct ReplicaDouble {
         guard place.isLive || (try? KeyspaceAudit.run(directory: original.keyspace)) == .whole,
             let header = place.keyspaceHeader
         else {
-            try HostProgram.output(
-                "cp", ["--no-preserve=mode", "--", file, copy.keyspace],
-                within: HostProgram.bulkDeadline)
+            try place.copyKeyspace(into: copy.keyspace)
             return
         }
         let keyspace = try Keyspace.open(directory: copy.keyspace)

@@ -52,7 +52,6 @@ struct StartTrial {
             try ReplicaDouble(original: directory, copy: copy).make()
             var settings: ReplicaSettings = try settings(for: copy)
             settings.makeLogFiles = { LinkedLogFiles(path: $0) }
-            settings.keyspace.inMapBytesMax = -1
             var outcome: StartOutcome = ReplicaOpening.trial(settings)
             if let failure = outcome.failure, failure.fatalExit == nil {
                 guard failure.isNoSpace else {

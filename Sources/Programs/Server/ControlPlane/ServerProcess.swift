@@ -109,6 +109,7 @@ package struct ServerProcess {
         configuration.leaderPriority = -1
         configuration.entriesInMemoryMax = 500
         configuration.keyspace.recentEventBytesMax = 64 << 10
+        configuration.keyspace.buffer.fit(memoryBytes: Int(MemoryLimit.bytes))
         configuration.isArchived = false
         configuration.campaignsAtOnce = false
         for index in configuration.members.indices

@@ -30,6 +30,7 @@ extension Applier {
                 events.add(try remove(key, at: position, existing))
                 position = position.next
             }
+            try relieve()
         }
         try delete(LeaseEntry.key(id), in: tables.leases)
         stored.contentHash &-= lease.hash(id: id)

@@ -97,6 +97,7 @@ extension Applier {
         var response = DeleteRangeResponse(deleted: 0, previous: [])
         var rest: KeyRange? = request.range
         while let range: KeyRange = rest.take() {
+            try relieve()
             var page: [IndexedKey] = []
             unsafe try view.scanCurrent(range) { found, entry in
                 let key: Bytes = unsafe found.bytes

@@ -1,10 +1,12 @@
 package import Basics
 import LMDB
 
-/// Applies commands within one write transaction. What it says took effect only counts once the
-/// transaction has committed.
+/// Applies commands within one change of the tables. What it says took effect only counts once
+/// that change is published.
 @safe struct Applier {
-    private let changes: TransactionChanges
+    private var changes: LayeredChanges
+    /// Where `changes` come from, if they can be relieved.
+    var source: BufferedChange?
     let tables: Tables
     var stored: StoredState
     let seal: Seal.Change
@@ -25,7 +27,7 @@ import LMDB
     var largestUpdateBytes: Int = 0
 
     @unsafe init(
-        _ changes: TransactionChanges, _ tables: Tables, _ stored: StoredState,
+        _ changes: LayeredChanges, _ tables: Tables, _ stored: StoredState,
         events: BatchEvents = BatchEvents(), auth: AuthSnapshot = .initial,
         seal: Seal.Change = Seal.Change()
     ) {
@@ -42,7 +44,14 @@ import LMDB
     /// The state with everything applied so far.
     var view: StateView { unsafe StateView(changes.view, tables, stored, pulse: pulse) }
 
+    /// Keeps the memory of a large change bounded. No earlier view may be used afterwards.
+    mutating func relieve() throws(KeyspaceError) {
+        guard let source, try source.relieve() else { return }
+        unsafe changes = source.changes
+    }
+
     mutating func apply(_ entry: AppliedEntry) throws(KeyspaceError) -> CommandResult {
+        try relieve()
         stored.state.appliedIndex = entry.index
         stored.state.appliedTerm = entry.term
         isAwaited = entry.isAwaited

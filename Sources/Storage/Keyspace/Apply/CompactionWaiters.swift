@@ -34,7 +34,7 @@ final class CompactionWaiters: Sendable {
 
     func reached(_ revision: Int64) {
         let ready = state.withLock { state in
-            state.reached = revision
+            state.reached = max(state.reached, revision)
             if state.waiters.isEmpty { return [] as [Waiter] }
             let ready = state.waiters.filter { $0.revision <= revision }
             state.waiters.removeAll { $0.revision <= revision }

@@ -5,7 +5,7 @@ extension Keyspace {
     /// Of a batch's changes, so many make a compaction go faster, whose findings take memory.
     private static let compactingChangesMax: Int = 16_384
 
-    /// Applies committed entries in order, in one transaction of the file. Entries up to the
+    /// Applies committed entries in order, as one change of the tables. Entries up to the
     /// applied index are skipped and answer `none`; a gap is a programming error. After an
     /// error nothing of the batch took effect.
     public func apply(
@@ -18,8 +18,8 @@ extension Keyspace {
             loadsPrevious: hub.wantsPrevious, bytesMax: options.recentEventBytesMax)
         let removable = stored.withLock { $0.isCompacting } ? readers.beginRemoval() : nil
         defer { if removable != nil { readers.endRemoval() } }
-        try change(events, batch) { applier throws(KeyspaceError) in
-            (applier.pulse, applier.keysPerPage) = (pulse, options.deletedKeysPerPage)
+        try change(events, batch, pulse: pulse) { applier throws(KeyspaceError) in
+            applier.keysPerPage = options.deletedKeysPerPage
             applier.answerBytesLeft = options.answerBytesLeft
             for entry in batch {
                 let applied = applier.stored.state.appliedIndex
@@ -58,60 +58,74 @@ extension Keyspace {
         return stored.withLock { $0.isCompacting && $0.compactScan.revision <= removable }
     }
 
-    /// Stores or, with nil, removes a named blob.
+    /// Whether `compactStep` is in the middle of its work.
+    public var isCompacting: Bool { stored.withLock { $0.isCompacting } }
+
+    /// Stores or, with nil, removes a named blob. No log has it, so it is committed at once.
     public func setMeta(_ name: String, _ value: Bytes?) throws(KeyspaceError) {
         try change { applier throws(KeyspaceError) in
             try applier.putBlob(name, value)
         }
+        if options.buffer.defersCommits { try sync() }
     }
 
-    /// Runs `body` in a write transaction, commits, and lets the world know.
+    /// Runs `body` as one change of the tables, publishes that, and lets the world know.
     ///
     /// - Parameter batch: the entries that `body` applies, for the metrics.
     func change(
-        _ events: BatchEvents = BatchEvents(), _ batch: [AppliedEntry] = [],
+        _ events: BatchEvents = BatchEvents(), _ batch: [AppliedEntry] = [], pulse: Pulse? = nil,
         _ body: (inout Applier) throws(KeyspaceError) -> Void
     ) throws(KeyspaceError) {
         try backlog.withLock { backlog throws(KeyspaceError) in
-            try commit(events, batch, body)
+            let began = MonotonicTime.now()
+            let (applier, removed) = try readers.write { file, reader throws(KeyspaceError) in
+                if file.load.bytes / 2 > file.rules.commitBytes {
+                    try commitAll(file, pulse: pulse)
+                }
+                let change = try BufferedChange(file, reader, readers.tables, pulse: pulse)
+                return (try run(body, as: change, events, pulse), file.filed.compactDone)
+            }
+            options.metrics.applied(batch, applier.events, began: began, ended: .now())
+            announce(applier)
+            compactionWaiters.reached(removed)
             backlog?.add(batch)
         }
     }
 
-    private func commit(
-        _ events: BatchEvents, _ batch: [AppliedEntry],
-        _ body: (inout Applier) throws(KeyspaceError) -> Void
-    ) throws(KeyspaceError) {
-        guard let environment = readers.environment else {
-            throw KeyspaceError(.inputOutput, "the keyspace is closed")
-        }
-        let began = MonotonicTime.now()
-        try releaseSpares(for: batch, in: environment)
-        let transaction = try lmdb { () throws(LMDBError) in
-            try environment.beginWrite(fillsAhead: !isOnEventLoop.withLock { $0 })
-        }
+    private func run(
+        _ body: (inout Applier) throws(KeyspaceError) -> Void, as change: BufferedChange,
+        _ events: BatchEvents, _ pulse: Pulse?
+    ) throws(KeyspaceError) -> Applier {
         var applier = unsafe Applier(
-            transaction.changes, readers.tables, stored.withLock { $0 },
-            events: events, auth: auth)
-        try readers.noting { () throws(KeyspaceError) in
+            change.changes, readers.tables, stored.withLock { $0 }, events: events, auth: auth)
+        (applier.source, applier.pulse) = (change, pulse)
+        do throws(KeyspaceError) {
             try body(&applier)
             try applier.storeState()
+            if applier.auth !== auth { publish(applier.auth) }
+            try change.finish(applier.stored)
+        } catch {
+            change.abandon(for: error)
+            throw error
         }
-        if applier.auth !== auth { publish(applier.auth) }
-        let commitBegan = MonotonicTime.now()
-        do throws(LMDBError) { try transaction.commit() } catch { throw KeyspaceError(error) }
-        options.metrics.applied(
-            batch, applier.events, began: began, commitBegan: commitBegan, ended: .now())
-        let after = applier.stored
+        // What is returned must not keep the file open.
+        applier.source = nil
+        return applier
+    }
+
+    private func announce(_ applier: Applier) {
+        let after: StoredState = applier.stored
         stored.withLock { $0 = after }
+        appliedNote.withLock {
+            $0?.store(index: after.state.appliedIndex, term: after.state.appliedTerm)
+        }
         if applier.largestUpdateBytes >= options.packing.deltas.valueBytesMin {
             packer.noteLargeUpdate(at: after.state.revision)
         }
         hub.publish(applier.events.groups, after.state)
-        compactionWaiters.reached(after.compactDone)
     }
 
-    /// Before the commit, so that nobody sees data of an entry by rights that ended before it.
+    /// Before the change is published, so that nobody sees data of an entry by rights that ended before it.
     private func publish(_ auth: AuthSnapshot) {
         currentAuth.withLock { $0 = auth }
         hub.take(auth)

@@ -4,7 +4,7 @@
 public final class Pulse {
     private static let stepsPerBeat: UInt = 32
 
-    private let beat: () -> Void
+    let beat: () -> Void
     private var steps: UInt = 0
 
     /// - Parameter beat: called within the write transaction, so it must not use the keyspace.

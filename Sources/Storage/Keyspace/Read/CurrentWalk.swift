@@ -16,7 +16,7 @@ import LMDB
     private let cursor: TableCursor
     private let history: TableCursor
     /// The name that was answered last; nil at the end.
-    private var last: UnsafeRawBufferPointer?
+    private var last: Cursor.Entry?
 
     init(_ view: StateView, _ range: KeyRange) throws(KeyspaceError) {
         let bound = try ScanBound(range)
@@ -38,14 +38,14 @@ import LMDB
 
     mutating func next() throws(KeyspaceError) -> Cursor.Entry? {
         guard let last = unsafe last else { return nil }
-        let found = unsafe try cursor.next(after: last)
-        if let found = unsafe found, unsafe Self.isSamePage(found.key, last),
+        let found = unsafe try cursor.next(after: last.key)
+        if let found = unsafe found, unsafe Self.isSamePage(found, last),
             unsafe !bound.isPassed(by: found.key)
         {
-            unsafe self.last = found.key
+            unsafe self.last = found
             return unsafe found
         }
-        return unsafe try step(to: found, from: HistoryKey.end(ofName: Bytes(last)))
+        return unsafe try step(to: found, from: HistoryKey.end(ofName: Bytes(last.key)))
     }
 
     /// The first entry behind a gap, which begins in history at `low`; nil when that is the end.
@@ -59,17 +59,14 @@ import LMDB
         }
         // The page may be another table's.
         _ = unsafe try IndexEntry.decode(found.value, under: found.key, in: .current)
-        unsafe last = found.key
+        unsafe last = found
         return unsafe found
     }
 
-    /// So it is in the map. Of a file that is not changed there, a page that the writer has changed
-    /// stands anywhere in memory: its parts may count as two, and the step to another one right
-    /// behind it goes unseen.
-    private static func isSamePage(
-        _ left: UnsafeRawBufferPointer, _ right: UnsafeRawBufferPointer
-    ) -> Bool {
-        UInt(bitPattern: left.baseAddress) >> pageShift
-            == UInt(bitPattern: right.baseAddress) >> pageShift
+    /// A key that only the buffer has may lie between two pages.
+    private static func isSamePage(_ left: Cursor.Entry, _ right: Cursor.Entry) -> Bool {
+        unsafe left.isKeyInFile && right.isKeyInFile
+            && UInt(bitPattern: left.key.baseAddress) >> pageShift
+                == UInt(bitPattern: right.key.baseAddress) >> pageShift
     }
 }

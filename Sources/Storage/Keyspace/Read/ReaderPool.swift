@@ -1,25 +1,10 @@
 import Basics
 import LMDB
 
-/// The environment, and read transactions that are kept between uses.
+/// The file with its buffer, and read transactions that are kept between uses.
 ///
 /// A read borrows a transaction for as long as it takes; readers beyond the limit wait for one.
 final class ReaderPool: Sendable {
-    private final class Reader: @unchecked Sendable {
-        // Sendable because one thread at a time holds it, as MDB_NOTLS allows.
-        private(set) var transaction: ReadTransaction
-        let file: ObjectIdentifier
-        let use: ExclusiveUse = ExclusiveUse()
-
-        init(_ environment: Environment) throws(LMDBError) {
-            transaction = try environment.beginRead()
-            file = ObjectIdentifier(environment)
-        }
-
-        /// Lets go of the file, now and not when nobody knows the reader any more.
-        func end() { transaction.end() }
-    }
-
     /// A snapshot that is read. Whoever reads it may drop it at any time.
     private struct OpenStream {
         weak var stream: SnapshotStream?
@@ -28,20 +13,15 @@ final class ReaderPool: Sendable {
     }
 
     private struct Pool {
-        var environment: Environment?
-        var idle: [Reader] = []
+        var file: BufferedFile?
+        var idle: [FileReader] = []
+        /// Those who use the file now.
         var busy = 0
         /// Those that have not ended, by number.
         var streams: [Int: OpenStream] = [:]
         var lastStream = 0
         /// Compacted records are being taken out.
         var isRemoving = false
-    }
-
-    private enum Turn {
-        case use(Reader)
-        case make(Environment)
-        case closed
     }
 
     static let readersMax = 64
@@ -52,25 +32,43 @@ final class ReaderPool: Sendable {
 
     let damage: DamageNote
 
-    init(_ environment: Environment, _ tables: Tables, _ damage: DamageNote) {
-        pool = Monitor(Pool(environment: environment))
+    init(_ file: BufferedFile, _ tables: Tables, _ damage: DamageNote) {
+        pool = Monitor(Pool(file: file))
         self.tables = tables
         self.damage = damage
     }
-
-    /// Nil after `close`.
-    var environment: Environment? { pool.withLock { $0.environment } }
 
     /// Calls `body` with the newest state; nil after `close`.
     func read<Value>(
         _ body: (StateView) throws(KeyspaceError) -> Value
     ) throws(KeyspaceError) -> Value? {
-        guard let reader = try take() else { return nil }
-        reader.use.begin()
-        defer { put(back: reader) }
-        return try noting { () throws(KeyspaceError) in
-            try body(unsafe StateView(reader.transaction.view, tables))
+        try borrow(limit: Self.readersMax) { file, reader throws(KeyspaceError) in
+            unsafe try file.read(with: reader) { view throws(KeyspaceError) in
+                try body(unsafe StateView(view, tables))
+            }
         }
+    }
+
+    /// Lends the writer the file and a reader that is reset. It never waits for other readers.
+    func write<Value>(
+        _ body: (BufferedFile, FileReader) throws(KeyspaceError) -> Value
+    ) throws(KeyspaceError) -> Value {
+        guard let value: Value = try borrow(limit: .max, body) else { throw .closed }
+        return value
+    }
+
+    /// Keeps the file open while `body` runs; nil after `close`.
+    @discardableResult
+    func withFile<Value, Failure: Error>(
+        _ body: (BufferedFile) throws(Failure) -> Value
+    ) throws(Failure) -> Value? {
+        var file: BufferedFile? = pool.withLock { pool in
+            if pool.file != nil { pool.busy += 1 }
+            return pool.file
+        }
+        guard file != nil else { return nil }
+        defer { finish(&file, nil) }
+        return try file.map(body)
     }
 
     /// Runs a read or a change, and notes what damage it meets.
@@ -86,7 +84,7 @@ final class ReaderPool: Sendable {
     /// Ends snapshots that are being read, waits for reads that run, and lets go of the file.
     func close() {
         let streams = pool.withLock { pool in
-            pool.environment = nil
+            pool.file = nil
             pool.idle.removeAll()
             return pool.streams.values.compactMap(\.stream)
         }
@@ -97,12 +95,12 @@ final class ReaderPool: Sendable {
     /// Lets later reads see another file with the same tables, if `move` succeeds. Reads and
     /// snapshots that run finish on the old one. Throws after `close`, without calling `move`.
     func replace(
-        by environment: Environment, _ move: () throws(KeyspaceError) -> Void
+        by file: BufferedFile, _ move: () throws(KeyspaceError) -> Void
     ) throws(KeyspaceError) {
         try pool.withLock { pool throws(KeyspaceError) in
-            guard pool.environment != nil else { throw .closed }
+            guard pool.file != nil else { throw .closed }
             try move()
-            pool.environment = environment
+            pool.file = file
             pool.idle.removeAll()
         }
     }
@@ -110,7 +108,7 @@ final class ReaderPool: Sendable {
     /// A snapshot with a read transaction of its own. It counts until it says `streamEnded`:
     /// whoever lets go of a file that was opened anew takes the new readers' slots with it.
     func stream(
-        _ make: (consuming ReadTransaction, _ number: Int) throws(KeyspaceError) -> SnapshotStream
+        _ make: (BufferedFile, _ number: Int) throws(KeyspaceError) -> SnapshotStream
     ) throws(KeyspaceError) -> SnapshotStream {
         // Before it waits for a removal that is under way: no other one begins.
         let number = pool.withLock { pool in
@@ -120,19 +118,19 @@ final class ReaderPool: Sendable {
         }
         let stream: SnapshotStream
         do throws(KeyspaceError) {
-            let environment = pool.wait { $0.isRemoving ? nil : .some($0.environment) }
-            guard let environment else { throw .closed }
-            stream = try noting { () throws(KeyspaceError) in
-                let transaction = try lmdb { () throws(LMDBError) in try environment.beginRead() }
-                return try make(transaction, number)
+            pool.wait { $0.isRemoving ? nil : () }
+            let made: SnapshotStream? = try withFile { file throws(KeyspaceError) in
+                try noting { () throws(KeyspaceError) in try make(file, number) }
             }
+            guard let made else { throw .closed }
+            stream = made
         } catch {
             streamEnded(number)
             throw error
         }
         let isOpen = pool.withLock { pool in
             pool.streams[number]?.stream = stream
-            return pool.environment != nil
+            return pool.file != nil
         }
         if !isOpen { stream.end() }
         return stream
@@ -161,46 +159,33 @@ final class ReaderPool: Sendable {
         pool.wakeAll { $0.isRemoving = false }
     }
 
-    private func take() throws(KeyspaceError) -> Reader? {
-        let turn = pool.wait { pool -> Turn? in
-            guard let environment = pool.environment else { return .closed }
-            if let reader = pool.idle.popLast() {
-                pool.busy += 1
-                return .use(reader)
-            }
-            if pool.busy >= Self.readersMax { return nil }
+    private func borrow<Value>(
+        limit: Int, _ body: (BufferedFile, FileReader) throws(KeyspaceError) -> Value
+    ) throws(KeyspaceError) -> Value? {
+        var (file, reader) = pool.wait { pool -> (BufferedFile?, FileReader?)? in
+            guard pool.file != nil else { return (nil, nil) }
+            guard pool.busy < limit else { return nil }
             pool.busy += 1
-            return .make(environment)
+            return (pool.file, pool.idle.popLast())
         }
-        do throws(LMDBError) {
-            switch turn {
-            case .closed: return nil
-            case .use(let reader):
-                try reader.transaction.renew()
-                return reader
-            case .make(let environment): return try Reader(environment)
-            }
-        } catch {
-            finish(nil)
-            throw KeyspaceError(error)
+        guard file != nil else { return nil }
+        defer { finish(&file, reader) }
+        return try file.map { file throws(KeyspaceError) in
+            let own: FileReader =
+                if let reader { reader } else { try FileReader(file.environment) }
+            reader = own
+            own.use.begin()
+            defer { own.use.end() }
+            return try noting { () throws(KeyspaceError) in try body(file, own) }
         }
     }
 
-    private func put(back reader: Reader) {
-        reader.transaction.reset()
-        reader.use.end()
-        finish(reader)
-    }
-
-    private func finish(_ reader: Reader?) {
+    /// Lets go of the file before the use counts as done. Once all are, the file may be opened
+    /// anew, and what lets go of it then would take the new readers' slots with it.
+    private func finish(_ file: inout BufferedFile?, _ reader: FileReader?) {
         pool.wakeAll { pool in
-            if pool.environment == nil {
-                // Before it counts as done: once all are, the file may be opened anew, and what
-                // lets go of it then would take the new readers' slots with it.
-                reader?.end()
-            } else if let reader, reader.file == pool.environment.map(ObjectIdentifier.init) {
-                pool.idle.append(reader)
-            }
+            if let reader, pool.file === file { pool.idle.append(reader) } else { reader?.end() }
+            file = nil
             pool.busy -= 1
         }
     }

@@ -162,7 +162,8 @@ extension StateView {
     package func changes(
         about bound: UnsafeRawBufferPointer, _ history: borrowing TableCursor
     ) throws(KeyspaceError) -> (before: IndexEntry?, after: IndexEntry?) {
-        let (below, above) = unsafe try history.neighbours(of: bound)
+        let name = unsafe UnsafeRawBufferPointer(rebasing: bound.dropLast(HistoryKey.suffixBytes))
+        let (below, above) = unsafe try history.neighbours(of: bound, changesWithin: name)
         let before = unsafe try entry(below, ofKeyIn: bound)
         let after = unsafe try entry(above, ofKeyIn: bound)
         return (before, after)

@@ -1,12 +1,12 @@
 package import Basics
 package import LMDB
 
-/// The keyspace as one transaction sees it: a read transaction, or the writer in the middle of
-/// its batch. Everything that reads the tables is an extension of this.
+/// The keyspace as one transaction sees it through the buffer: a reader, or the writer in the middle
+/// of its batch. Everything that reads the tables is an extension of this.
 ///
 /// Must not outlive its transaction; the closures that hand it out see to that.
 @safe package struct StateView {
-    package let transaction: TransactionView
+    package let transaction: LayeredView
     package let tables: Tables
     package var stored: StoredState
     /// The writer's, which outlives the view. Readers copy views often, and count no references.
@@ -16,7 +16,7 @@ package import LMDB
 
     /// A view for the writer, which knows the state.
     @unsafe package init(
-        _ transaction: TransactionView, _ tables: Tables, _ stored: StoredState,
+        _ transaction: LayeredView, _ tables: Tables, _ stored: StoredState,
         pulse: Pulse? = nil
     ) {
         unsafe self.pulse = pulse.map { unsafe .passUnretained($0) }
@@ -26,7 +26,7 @@ package import LMDB
     }
 
     /// A view for a reader.
-    @unsafe package init(_ transaction: TransactionView, _ tables: Tables) throws(KeyspaceError) {
+    @unsafe package init(_ transaction: LayeredView, _ tables: Tables) throws(KeyspaceError) {
         unsafe pulse = nil
         unsafe self.transaction = transaction
         self.tables = tables
@@ -42,13 +42,13 @@ package import LMDB
     }
 
     private static func get(
-        _ transaction: TransactionView, _ key: Bytes, _ database: Database
+        _ transaction: LayeredView, _ key: Bytes, _ database: Database
     ) throws(KeyspaceError) -> Bytes? {
         unsafe try get(transaction, key, database) { unsafe Bytes($0) }
     }
 
     private static func get<Value>(
-        _ transaction: TransactionView, _ key: Bytes, _ database: Database,
+        _ transaction: LayeredView, _ key: Bytes, _ database: Database,
         _ body: (UnsafeRawBufferPointer) throws(KeyspaceError) -> Value
     ) throws(KeyspaceError) -> Value? {
         unsafe try withRaw(key) { raw throws(KeyspaceError) in
@@ -90,7 +90,7 @@ package import LMDB
     }
 
     /// A named blob of the meta table.
-    func blob(_ name: String) throws(KeyspaceError) -> Bytes? {
+    package func blob(_ name: String) throws(KeyspaceError) -> Bytes? {
         let key = MetaName.key(name)
         guard let value = try get(key, in: tables.meta) else {
             try checkNeighbours(of: key, in: .meta)

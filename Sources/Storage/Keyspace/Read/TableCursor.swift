@@ -4,10 +4,10 @@ import LMDB
 /// A cursor whose errors are the keyspace's, and whose searches end where they have to: LMDB
 /// believes the keys of a tree's inner pages, and a damaged one leads it astray.
 @unsafe package struct TableCursor: ~Copyable {
-    private let cursor: Cursor
+    private let cursor: LayeredCursor
     private let pulse: Unmanaged<Pulse>?
 
-    init(cursor: consuming Cursor, pulse: Unmanaged<Pulse>?) {
+    init(cursor: consuming LayeredCursor, pulse: Unmanaged<Pulse>?) {
         unsafe self.cursor = cursor
         unsafe self.pulse = pulse
     }
@@ -38,9 +38,14 @@ import LMDB
         do { return unsafe try cursor.find(key)?.value } catch { throw KeyspaceError(error) }
     }
 
-    func seek(atLeast key: UnsafeRawBufferPointer) throws(KeyspaceError) -> Cursor.Entry? {
+    /// - Parameter prefix: as in `LayeredCursor.seek`.
+    func seek(
+        atLeast key: UnsafeRawBufferPointer, changesWithin prefix: UnsafeRawBufferPointer? = nil
+    ) throws(KeyspaceError) -> Cursor.Entry? {
         let found: Cursor.Entry?
-        do throws(LMDBError) { unsafe found = try cursor.seek(atLeast: key) } catch {
+        do throws(LMDBError) {
+            unsafe found = try cursor.seek(atLeast: key, changesWithin: prefix)
+        } catch {
             throw KeyspaceError(error)
         }
         if let found = unsafe found, unsafe sortsBefore(found.key, key) {
@@ -49,18 +54,17 @@ import LMDB
         return unsafe found
     }
 
-    /// The last entry below `key`, where the cursor stands afterwards, and the first that is not.
+    /// The last entry below `key`, and the first that is not. The next call must be a search.
+    ///
+    /// - Parameter prefix: Outside of it, the neighbours are those in the file, whatever the buffer
+    ///   has made of them. They are the ones beside which a misled search ends.
     func neighbours(
-        of key: UnsafeRawBufferPointer
+        of key: UnsafeRawBufferPointer, changesWithin prefix: UnsafeRawBufferPointer? = nil
     ) throws(KeyspaceError) -> (below: Cursor.Entry?, above: Cursor.Entry?) {
-        let above = unsafe try seek(atLeast: key)
+        let above = unsafe try seek(atLeast: key, changesWithin: prefix)
         let below: Cursor.Entry?
         do throws(LMDBError) {
-            if unsafe above == nil {
-                unsafe below = try cursor.last()
-            } else {
-                unsafe below = try cursor.previous()
-            }
+            unsafe below = try cursor.seek(below: key, changesWithin: prefix)
         } catch {
             throw KeyspaceError(error)
         }

@@ -6,7 +6,7 @@ import LMDB
 enum FreeListCheck {
     /// Answers the number of free pages.
     static func run(_ view: StateView) throws(KeyspaceError) -> Int {
-        let pages = try lmdb { () throws(LMDBError) in unsafe try view.transaction.freeList() }
+        let pages = try lmdb { () throws(LMDBError) in unsafe try view.transaction.file.freeList() }
         var seen = [UInt64](repeating: 0, count: Int(pages.bound / 64) + 1)
         for page in pages.numbers {
             // The first two are the meta pages.

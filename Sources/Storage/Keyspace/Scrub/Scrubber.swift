@@ -50,7 +50,6 @@ public struct Scrubber: Sendable {
             // The keyspace is closed.
             guard found != nil else { return false }
             self = slice
-            if report.isComplete { keyspace.crashCount?.clear() }
             return !report.isComplete
         }
         return false

@@ -76,11 +76,10 @@ public enum SnapshotFile {
             entries: reader.chunks.entries, bytes: reader.chunks.offset)
     }
 
-    /// Makes `directory` a keyspace with the file's content, synced and marked clean. The file is
+    /// Makes `directory` a keyspace with the file's content, synced and marked. The file is
     /// read once and checked on the way; when it is refused, `directory` is as it was.
     ///
-    /// Unless `isSynced` it has no mark, and counts as written before a crash of the operating
-    /// system until `BootMark.markRunning`: for whoever can make it once more.
+    /// Unless `isSynced` it has no `KeyspaceMark`: for whoever can make it once more.
     ///
     /// `directory` is absent or empty before, unless `replacing`, which takes the place of a
     /// keyspace that is not open. Blobs but `membership` and `auth` are not restored; `membership`
@@ -110,7 +109,7 @@ public enum SnapshotFile {
             try SnapshotLoader.load(
                 reader, into: temporary, membership: membership ?? reader.header.membership,
                 options: options, isSynced: isSynced, room: room)
-            if isSynced { try BootMark.markClean(directory: temporary) }
+            if isSynced { try KeyspaceMark.running.write(directory: temporary) }
         } catch {
             try? Files.removeKeyspace(temporary)
             throw error
@@ -128,8 +127,8 @@ extension Files {
     /// Removes a keyspace directory's files and the directory, if they exist.
     static func removeKeyspace(_ directory: String) throws(KeyspaceError) {
         for name in [
-            Keyspace.fileName, "lock.mdb", CrashCount.fileName, BootMark.fileName,
-            BootMark.fileName + ".new",
+            Keyspace.fileName, "lock.mdb", AppliedNote.fileName, KeyspaceMark.fileName,
+            KeyspaceMark.fileName + ".new",
         ] {
             try unlinkIfPresent(directory + "/" + name)
         }

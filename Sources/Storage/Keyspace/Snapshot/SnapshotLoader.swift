@@ -17,6 +17,8 @@ struct SnapshotLoader {
         options: Keyspace.Options, isSynced: Bool, room: DiskClaim?
     ) throws(KeyspaceError) {
         var options = options
+        // One sync at the end is enough for a file that nobody uses before.
+        options.buffer.defersCommits = false
         let environment = try lmdb { () throws(LMDBError) in
             try Keyspace.openEnvironment(directory, &options)
         }
@@ -95,7 +97,7 @@ struct SnapshotLoader {
     ) throws(KeyspaceError) {
         let transaction = try lmdb { () throws(LMDBError) in try environment.beginWrite() }
         var applier = unsafe Applier(
-            transaction.changes, tables, stored, seal: seal)
+            LayeredChanges(transaction.changes), tables, stored, seal: seal)
         try body(&applier)
         do throws(LMDBError) { try transaction.commit() } catch { throw KeyspaceError(error) }
     }

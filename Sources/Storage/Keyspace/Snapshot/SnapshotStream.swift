@@ -1,5 +1,5 @@
 public import Basics
-package import LMDB
+import LMDB
 
 /// Frames of a snapshot file in order; their concatenation is the file.
 ///
@@ -44,7 +44,13 @@ public final class SnapshotStream: @unchecked Sendable {
         case done
     }
 
-    private var transaction: ReadTransaction
+    /// Calls its argument with the tables. Dropping it lets go of the file.
+    package typealias Source = (
+        (StateView) throws(KeyspaceError) -> Void
+    ) throws(KeyspaceError) -> Void
+
+    /// Nil once the stream is over.
+    private var source: Source?
     private let isOver = Locked(false)
     private let use: ExclusiveUse = ExclusiveUse()
     /// Of a keyspace that may stop meanwhile; nil where another process may write, which would not
@@ -52,50 +58,52 @@ public final class SnapshotStream: @unchecked Sendable {
     private let pool: ReaderPool?
     /// By which the pool knows it.
     private let number: Int
-    private let tables: Tables
     private let stored: StoredState
     private var phase = Phase.header
     private var writer = ChunkedWriter(SnapshotFormat.kind)
     /// Those of the beginning, as they change; the last part first.
     private var leases: [Part] = []
 
-    /// Streams the state of a transaction that belongs to no reader pool.
+    /// Streams a state that belongs to no reader pool, and that `source` shows on every call.
     package convenience init(
-        _ transaction: consuming ReadTransaction, _ tables: Tables, clusterID: UInt64,
-        createdMilliseconds: UInt64
+        _ source: @escaping Source, clusterID: UInt64, createdMilliseconds: UInt64
     ) throws(KeyspaceError) {
         try self.init(
-            transaction, tables, clusterID: clusterID, createdMilliseconds: createdMilliseconds,
-            of: nil)
+            source, clusterID: clusterID, createdMilliseconds: createdMilliseconds, of: nil)
     }
 
     init(
-        _ transaction: consuming ReadTransaction, _ tables: Tables, clusterID: UInt64,
-        createdMilliseconds: UInt64, of pool: ReaderPool?, number: Int = 0
+        _ source: @escaping Source, clusterID: UInt64, createdMilliseconds: UInt64,
+        of pool: ReaderPool?, number: Int = 0
     ) throws(KeyspaceError) {
-        let view = try unsafe StateView(transaction.view, tables)
-        stored = view.stored
-        let keys = try lmdb { () throws(LMDBError) in
-            unsafe try view.transaction.statistics(of: tables.current).entries
+        (header, stored, leases) = try Self.read(source) { view throws(KeyspaceError) in
+            let keys = try lmdb { () throws(LMDBError) in
+                unsafe try view.transaction.entries(of: view.tables.current)
+            }
+            let header = SnapshotHeader(
+                clusterID: clusterID, view.state,
+                membership: try view.blob(Keyspace.membershipName) ?? [],
+                auth: try view.blob(Keyspace.authName) ?? [],
+                createdMilliseconds: createdMilliseconds,
+                keys: UInt64(keys))
+            var leases: [Part] = [try Self.collectLeases(after: nil, view)]
+            while let last = leases.last?.last {
+                leases.append(try Self.collectLeases(after: last, view))
+            }
+            return (header, view.stored, leases.reversed())
         }
-        header = SnapshotHeader(
-            clusterID: clusterID, view.state,
-            membership: try view.blob(Keyspace.membershipName) ?? [],
-            auth: try view.blob(Keyspace.authName) ?? [],
-            createdMilliseconds: createdMilliseconds,
-            keys: UInt64(keys))
-        var part = try Self.collectLeases(after: nil, view)
-        leases = [part]
-        while let last = part.last {
-            part = try Self.collectLeases(after: last, view)
-            leases.append(part)
-        }
-        leases.reverse()
-        if pool != nil { transaction.reset() }
-        self.transaction = transaction
+        self.source = source
         self.pool = pool
         self.number = number
-        self.tables = tables
+    }
+
+    private static func read<Value>(
+        _ source: Source?, _ body: (StateView) throws(KeyspaceError) -> Value
+    ) throws(KeyspaceError) -> Value {
+        var value: Value?
+        try source? { view throws(KeyspaceError) in value = try body(view) }
+        guard let value else { throw .closed }
+        return value
     }
 
     deinit { end() }
@@ -105,7 +113,7 @@ public final class SnapshotStream: @unchecked Sendable {
         let isFirst = isOver.withLock { isOver in
             if isOver { return false }
             isOver = true
-            transaction.end()
+            source = nil
             return true
         }
         if isFirst { pool?.streamEnded(number) }
@@ -154,18 +162,19 @@ public final class SnapshotStream: @unchecked Sendable {
     }
 
     private func collectRecords(after: RecordKey?) throws(KeyspaceError) -> Part {
-        guard let pool else { return try collectRecords(after) }
-        try lmdb { () throws(LMDBError) in try transaction.renew() }
-        defer { transaction.reset() }
-        let part = try pool.noting { () throws(KeyspaceError) in try collectRecords(after) }
+        let part: Part = try Self.read(source) { view throws(KeyspaceError) in
+            try collectRecords(after, unsafe StateView(view.transaction, view.tables, stored))
+        }
         // The last record is where the next part is looked for.
-        pool.stream(number, passed: part.lastRecord.map { $0.position.revision - 1 } ?? .max)
+        pool?.stream(number, passed: part.lastRecord.map { $0.position.revision - 1 } ?? .max)
         return part
     }
 
     /// Chunks after a key until a part is full, up to the snapshot's revision. All are plain.
-    private func collectRecords(_ after: RecordKey?) throws(KeyspaceError) -> Part {
-        var view = unsafe StateView(transaction.view, tables, stored)
+    private func collectRecords(
+        _ after: RecordKey?, _ view: StateView
+    ) throws(KeyspaceError) -> Part {
+        var view: StateView = view
         // The first chunk may have been packed since the snapshot began.
         view.stored.hasPacked = !Mutant.isOn(.snapshotOmitsPacked)
         var cursor = unsafe try RecordCursor(view, from: after)
@@ -246,10 +255,19 @@ extension Keyspace {
     public func snapshot(
         clusterID: UInt64, createdMilliseconds: UInt64 = 0
     ) throws(KeyspaceError) -> SnapshotStream {
-        try readers.stream { transaction, number throws(KeyspaceError) in
-            try SnapshotStream(
-                transaction, readers.tables, clusterID: clusterID,
-                createdMilliseconds: createdMilliseconds, of: readers, number: number)
+        let readers: ReaderPool = readers
+        return try readers.stream { file, number throws(KeyspaceError) in
+            let reader = try FileReader(file.environment)
+            let source: SnapshotStream.Source = { body throws(KeyspaceError) in
+                try readers.noting { () throws(KeyspaceError) in
+                    unsafe try file.read(with: reader) { view throws(KeyspaceError) in
+                        try body(unsafe StateView(view, readers.tables))
+                    }
+                }
+            }
+            return try SnapshotStream(
+                source, clusterID: clusterID, createdMilliseconds: createdMilliseconds,
+                of: readers, number: number)
         }
     }
 }

@@ -27,6 +27,8 @@ package struct Tables: Sendable {
     let packed: Database?
 
     package static let packedName: String = "packed"
+    /// Free pages that earlier releases set aside. Opening the file drops the table.
+    static let spareName: String = "spare"
     package static let names = TableName.allCases.map(\.rawValue)
 
     /// In the order of `TableName`, and then `packed`.

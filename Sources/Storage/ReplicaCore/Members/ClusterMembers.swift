@@ -122,3 +122,8 @@ public struct ClusterAlarm: Sendable, Hashable {
         self.kind = kind
     }
 }
+
+extension Membership {
+    /// Whether the other voters are no quorum.
+    func depends(on member: UInt64) -> Bool { !isQuorum { $0 != member } }
+}

@@ -1,19 +1,23 @@
-import Basics
-import Keyspace
+package import Basics
+package import Keyspace
 import Raft
-import WriteAheadLog
+package import WriteAheadLog
 
-/// Applies what a log knows to be committed to a keyspace that is built anew, from a snapshot file
-/// or from nothing, while it is read: that may be more than fits into memory.
+/// Applies the committed entries of a log that a state does not have, while they are read: they may
+/// be more than fits into memory.
 ///
 /// That a replica is out is its own to find out when it runs, with everything behind that entry. So
 /// is what stands behind damage, about which the opening of the log decides.
-struct LogReplay {
+package struct LogReplay {
+    package typealias Apply = ([AppliedEntry]) throws(KeyspaceError) -> Void
+
     private static let batchBytesMax = 2 << 20
 
-    private let keyspace: Keyspace
     private let memberID: UInt64
-    /// As of the keyspace's entry; nil if it does not say.
+    private let note: AppliedNote?
+    private let applyBatch: Apply
+    private var applied: UInt64
+    /// As of that entry; nil if the state does not say.
     private var cluster: ClusterMembers?
     /// Follow on what is applied.
     private var waiting: [Entry] = []
@@ -25,23 +29,42 @@ struct LogReplay {
     private var told: UInt64 = 0
     private var isOver = false
 
-    private init(_ keyspace: Keyspace, _ memberID: UInt64) throws {
-        self.keyspace = keyspace
-        self.memberID = memberID
-        cluster = try ClusterMembers(of: keyspace)
+    /// - Parameters:
+    ///   - membership: the state's blob of that name.
+    ///   - memberID: whose log it is.
+    ///   - note: knows of committed entries that the log does not.
+    package init(
+        after applied: UInt64, membership: Bytes?, memberID: UInt64, note: AppliedNote?,
+        apply: @escaping Apply
+    ) throws(DecodingFailure) {
+        (self.applied, self.memberID, self.note, applyBatch) = (applied, memberID, note, apply)
+        if let membership, !membership.isEmpty {
+            cluster = try ClusterMembers(decoding: membership)
+        }
     }
 
-    /// - Parameter memberID: whose log it is.
-    static func run(
-        _ files: any LogFiles, clusterID: UInt64, memberID: UInt64, onto keyspace: Keyspace,
-        progress: @escaping (UInt64) -> Void
+    /// Replays onto a replica's keyspace.
+    init(onto keyspace: Keyspace, memberID: UInt64, note: AppliedNote?) throws {
+        try self.init(
+            after: keyspace.appliedIndex, membership: try keyspace.meta(Keyspace.membershipName),
+            memberID: memberID, note: note
+        ) { batch throws(KeyspaceError) in
+            _ = try keyspace.apply(batch)
+            // Or the file would outgrow the one that it replaces by the size of the log.
+            try keyspace.makeDeltas()
+        }
+    }
+
+    /// Reads the log's files, and changes none of them.
+    package mutating func run(
+        _ files: any LogFiles, clusterID: UInt64?, progress: @escaping (UInt64) -> Void = { _ in }
     ) throws {
-        var replay = try LogReplay(keyspace, memberID)
         var failure: KeyspaceError?
+        var replay: LogReplay = self
+        defer { self = replay }
         do throws(LogError) {
             _ = try LogScan.scan(
-                files, clusterID: clusterID, behind: keyspace.appliedIndex,
-                cut: { replay.cut(behind: $0) }
+                files, clusterID: clusterID, behind: applied, cut: { replay.cut(behind: $0) }
             ) { record, _, _ in
                 if case .entry(let entry) = record, entry.index % 64 == 0 { progress(entry.index) }
                 do throws(KeyspaceError) { try replay.take(record) } catch { failure = error }
@@ -49,7 +72,7 @@ struct LogReplay {
                 return replay.isOver || failure != nil ? "no more is replayed" : nil
             }
             // All of the last write has come.
-            replay.commit = replay.told
+            replay.commit = max(replay.commit, replay.told)
         } catch {
             guard error.kind == .corrupt else { throw error }
         }
@@ -57,17 +80,23 @@ struct LogReplay {
         try replay.apply(through: replay.commit)
     }
 
+    /// Takes the entries of a log that is open.
+    mutating func run(_ log: RecoveredLog) throws(KeyspaceError) {
+        commit = log.hardState.commit
+        for entry in log.entries where !isOver { try take(entry) }
+        try apply(through: commit)
+    }
+
     private mutating func take(_ record: LogRecord) throws(KeyspaceError) {
         switch record {
-        case .hardState(let state): (commit, told) = (told, state.commit)
+        case .hardState(let state): (commit, told) = (max(commit, told), state.commit)
         case .entry(let entry): try take(entry)
-        case .snapshot(let mark): isOver = mark.isInstalled && mark.index > keyspace.appliedIndex
+        case .snapshot(let mark): isOver = mark.isInstalled && mark.index > applied
         case .lost: isOver = true
         }
     }
 
     private mutating func take(_ entry: Entry) throws(KeyspaceError) {
-        let applied = keyspace.appliedIndex
         guard entry.index > applied else { return }
         cut(behind: entry.index - 1)
         guard entry.index == (waiting.last?.index ?? applied) + 1 else {
@@ -76,6 +105,10 @@ struct LogReplay {
         }
         waiting.append(entry)
         waitingBytes += Self.size(entry)
+        // Logs that have an entry of one index and term are equal up to it.
+        if entry.index == note?.index, entry.term == note?.term {
+            commit = max(commit, entry.index)
+        }
         if waitingBytes >= Self.batchBytesMax { try apply(through: commit) }
     }
 
@@ -104,9 +137,8 @@ struct LogReplay {
                     index: entry.index, term: entry.term, command: command, isAwaited: false))
         }
         guard !batch.isEmpty else { return }
-        _ = try keyspace.apply(batch)
-        // Or the file would outgrow the one that it replaces by the size of the log.
-        try keyspace.makeDeltas()
+        try applyBatch(batch)
+        applied += UInt64(batch.count)
         waitingBytes -= waiting[..<batch.count].reduce(0) { $0 + Self.size($1) }
         waiting.removeFirst(batch.count)
     }

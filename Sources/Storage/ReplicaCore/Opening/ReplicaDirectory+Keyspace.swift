@@ -1,5 +1,5 @@
 import Basics
-import Disks
+public import Disks
 import Glibc
 public import Keyspace
 
@@ -15,7 +15,16 @@ extension ReplicaDirectory {
             throw KeyspaceError(.noSpace, error.description)
         }
         defer { room.release() }
-        let stream = try keyspace.snapshot(clusterID: clusterID)
+        return try save(
+            try keyspace.snapshot(clusterID: clusterID), of: keyspace, room: room, written: written)
+    }
+
+    /// Commits the keyspace first, so that no snapshot of the replica's own is ahead of its file.
+    public func save(
+        _ stream: SnapshotStream, of keyspace: Keyspace, room: DiskClaim? = nil,
+        written: ChunkedFile.Progress = { _ in }
+    ) throws(KeyspaceError) -> SnapshotHeader {
+        try keyspace.sync()
         return try SnapshotFile.save(
             stream, to: snapshot(index: stream.header.index), room: room, written: written)
     }
@@ -40,11 +49,22 @@ extension ReplicaDirectory {
             try FileSystem.remove(diverged)
             // Syncs that removal: after a power cut the state must not pass for the wrong one.
             try write(identity)
-            try BootMark.markRunning(directory: keyspace)
-            return try Keyspace.open(directory: keyspace, options: options)
+            let opened = try openKeyspace(options)
+            try opened.beginNotingApplied()
+            return opened
         } catch {
             throw ReplicaFailure(wrapping: error)
         }
+    }
+
+    /// Opens the keyspace with a buffer that fits into what its disk keeps in reserve.
+    func openKeyspace(_ options: Keyspace.Options) throws(KeyspaceError) -> Keyspace {
+        var options: Keyspace.Options = options
+        if let disk = try? DiskSpace(at: path), disk.totalBytes > 0 {
+            let limit = Int(SpaceLimits(totalBytes: disk.totalBytes).lastBytes)
+            options.buffer.commitBytes = min(options.buffer.commitBytes, limit)
+        }
+        return try Keyspace.open(directory: keyspace, options: options)
     }
 
     /// Whether a second keyspace file would leave room for a snapshot of it.
@@ -54,16 +74,6 @@ extension ReplicaDirectory {
             let disk = try? DiskSpace(at: path)
         else { return true }
         return disk.freeBytes / 512 / 2 > status.st_blocks
-    }
-
-    /// After an orderly end: the next start trusts the keyspace file.
-    public func closeCleanly(_ opened: Keyspace) throws(ReplicaFailure) {
-        do throws(KeyspaceError) {
-            try opened.sync()
-            try BootMark.markClean(directory: keyspace)
-        } catch {
-            throw ReplicaFailure(error)
-        }
     }
 
     /// After a round of the core failed: if the keyspace is damaged, the next start is told to set
@@ -78,7 +88,7 @@ extension ReplicaDirectory {
             failure.description = "\(file): \(failure.description)"
         }
         do throws(KeyspaceError) {
-            try BootMark.markDamaged(directory: keyspace, damage)
+            try KeyspaceMark.damaged(damage).write(directory: keyspace)
             failure.fatalExit = nil
         } catch {
             failure.description += "; and it cannot be marked as damaged: \(error)"

@@ -3,17 +3,17 @@ import Keyspace
 import Raft
 import WriteAheadLog
 
-/// Whether the keyspace file is used, removed or set aside. The boot mark can raise a doubt; only
+/// Whether the keyspace file is used, removed or set aside. Its mark can raise a doubt; only
 /// the file's content can settle one.
 extension ReplicaOpening {
     func openState() throws(ReplicaFailure) -> State {
         do {
+            try UnfinishedChange.rollBack(in: directory.keyspace)
             let label = try KeyspaceAudit.label(directory: directory.keyspace)
             if let cluster = label.cluster { try checkCluster(cluster) }
-            let verdict = try BootMark.verdict(directory: directory.keyspace)
-            let word = try BootMark.word(directory: directory.keyspace)
-            var damage: String?
-            if case .damaged(let reason) = verdict { damage = reason }
+            let mark = try KeyspaceMark.read(directory: directory.keyspace)
+            let note = try AppliedNote.read(directory: directory.keyspace)
+            var damage: String? = mark?.damage
             // Asked at most once, because it reads the log and a snapshot.
             var known: Bool?
             func isReplaceable() throws -> Bool {
@@ -26,8 +26,8 @@ extension ReplicaOpening {
                 try directory.snapshotIndexes().contains { $0 > label.appliedIndex ?? .max }
                 && isReplaceable()
             do {
-                if word != .damaged, !isOutdated,
-                    let state = try openIfWhole(verdict, word, isReplaceable)
+                if damage == nil, !isOutdated,
+                    let state = try openIfWhole(mark, note, isReplaceable)
                 {
                     return state
                 }
@@ -35,14 +35,15 @@ extension ReplicaOpening {
                 damage = error.message
             }
             // A file without a mark never served, so it is no evidence of what the log held.
-            if word != nil, known != true, let applied = label.appliedIndex {
+            let noted: UInt64? = note?.isOriginal == true ? note?.index : nil
+            if mark != nil, let applied = [label.appliedIndex, noted].compactMap({ $0 }).max() {
                 try requireLog(through: applied)
             }
             if FileSystem.exists(keyspaceFile) {
-                try retire(damage: damage, isMarked: word != nil, isReplaceable)
+                try retire(damage: damage, isMarked: mark != nil, isReplaceable)
             }
             onStep(.rebuiltKeyspace)
-            return try rebuild(damage: damage)
+            return try rebuild(damage: damage, note)
         } catch {
             throw ReplicaFailure(wrapping: error)
         }
@@ -52,20 +53,20 @@ extension ReplicaOpening {
 
     /// A file in doubt is used only if it is whole and nothing can replace it.
     private func openIfWhole(
-        _ verdict: BootMark.Verdict, _ word: BootMark.Word?, _ isReplaceable: () throws -> Bool
+        _ mark: KeyspaceMark?, _ note: AppliedNote?, _ isReplaceable: () throws -> Bool
     ) throws -> State? {
-        if verdict != .trusted, try isReplaceable() { return nil }
+        if mark == nil, try isReplaceable() { return nil }
         let finding = try KeyspaceAudit.run(directory: directory.keyspace)
         switch finding {
         case .empty: return nil
         case .unsealed:
-            guard verdict == .trusted, try word == .clean || !isReplaceable() else { return nil }
+            guard mark != nil, try mark == .clean || !isReplaceable() else { return nil }
         case .whole: break
         }
-        if word != nil { return try openAsItIs(finding) }
+        if mark != nil { return try openAsItIs(finding, note) }
         // Perhaps a rebuild left it, before it was held against the log.
         let keyspace: Keyspace = try openKeyspace(isTrusted: false)
-        return keyspace.appliedIndex > 0 ? try replay(keyspace) : nil
+        return keyspace.appliedIndex > 0 ? try replay(keyspace, note) : nil
     }
 
     /// An entry is applied only once it is durable. A rebuild from a shorter log would therefore

@@ -4,10 +4,13 @@ import WriteAheadLog
 
 extension ReplicaOpening {
     /// Builds the state anew from what is here, in the place of any keyspace.
-    func rebuild(damage: String?) throws(ReplicaFailure) -> State {
-        guard let damage else { return try rebuild() }
+    func rebuild(damage: String?, _ note: AppliedNote?) throws(ReplicaFailure) -> State {
+        guard let damage else { return try rebuild(note) }
         do throws(ReplicaFailure) {
-            let state = try rebuild()
+            let state = try rebuild(note)
+            guard state.keyspace.appliedIndex > 0 || state.recovered.lost == nil else {
+                return state
+            }
             settings.notice(
                 "the keyspace is rebuilt up to entry \(state.keyspace.appliedIndex); the log"
                     + " has the entries after it")
@@ -22,7 +25,7 @@ extension ReplicaOpening {
     }
 
     /// From the newest snapshot file that is in order and fits the log, or from nothing.
-    private func rebuild() throws(ReplicaFailure) -> State {
+    private func rebuild(_ note: AppliedNote?) throws(ReplicaFailure) -> State {
         do {
             try FileSystem.removeTree(directory.keyspace)
             for index in try directory.snapshotIndexes().reversed() {
@@ -31,13 +34,13 @@ extension ReplicaOpening {
                 guard try restore(snapshot: index) else { continue }
                 try FileSystem.rename(directory.keyspaceInMaking, directory.keyspace)
                 try FileSystem.syncDirectory(directory.path)
-                if let state = try replay(openKeyspace(isTrusted: false)) { return state }
+                if let state = try replay(openKeyspace(isTrusted: false), note) { return state }
                 try FileSystem.removeTree(directory.keyspace)
             }
             if try directory.readIdentity() != nil, FileSystem.exists(directory.founders) {
                 let keyspace = try openKeyspace(isTrusted: false)
                 _ = try members(keyspace)
-                if let state = try replay(keyspace) { return state }
+                if let state = try replay(keyspace, note) { return state }
                 try FileSystem.removeTree(directory.keyspace)
             }
             return try beginAnew()
@@ -65,21 +68,19 @@ extension ReplicaOpening {
     /// Brings a keyspace up to what the log has; nil if the two do not fit.
     ///
     /// - Parameter keyspace: not trusted: if this comes to an end here, it begins anew.
-    func replay(_ keyspace: Keyspace) throws -> State? {
-        // A wrong state waits for the leader's, behind which the log goes on.
-        if !FileSystem.exists(directory.diverged) {
-            try LogReplay.run(
-                settings.makeLogFiles(directory.log), clusterID: settings.clusterID,
-                memberID: try directory.readIdentity()?.memberID ?? 0, onto: keyspace,
-                progress: settings.onReplay)
-        }
+    func replay(_ keyspace: Keyspace, _ note: AppliedNote?) throws -> State? {
+        var replay: LogReplay? = try logReplay(onto: keyspace, note)
+        try replay?.run(
+            settings.makeLogFiles(directory.log), clusterID: settings.clusterID,
+            progress: settings.onReplay)
+        try keyspace.sync()
         let (log, recovered) = try openLog(
             applied: keyspace.appliedIndex, keyspace.appliedTerm, hasPeers: try hasPeers(keyspace))
         guard recovered.term(at: keyspace.appliedIndex) == keyspace.appliedTerm else {
             log.close()
             return nil
         }
-        try BootMark.markRunning(directory: directory.keyspace)
+        try trustKeyspace()
         return (log, recovered, keyspace)
     }
 
@@ -89,7 +90,7 @@ extension ReplicaOpening {
         do throws(KeyspaceError) {
             let header = try SnapshotFile.header(file)
             guard header.clusterID == settings.clusterID else { return false }
-            // Not synced: after another power cut it is made once more.
+            // Without a mark, which it gets once it has turned out to fit the log.
             _ = try SnapshotFile.restore(
                 file, into: directory.keyspaceInMaking, options: settings.keyspace,
                 isSynced: false)

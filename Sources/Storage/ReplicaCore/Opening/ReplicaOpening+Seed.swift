@@ -49,7 +49,5 @@ extension ReplicaOpening {
         let stream = try keyspace.snapshot(clusterID: clusterID)
         try SnapshotFile.save(stream, to: directory.snapshot(index: stream.header.index))
         try keyspace.sync()
-        // Else the first start would build the keyspace once more.
-        try BootMark.markClean(directory: directory.keyspace)
     }
 }

@@ -7,8 +7,6 @@ package struct StartOutcome {
     package enum Kind: String {
         /// It uses the files as they are, apart from cutting off a torn write.
         case opens
-        /// It rebuilds the keyspace as a precaution, as after every power cut.
-        case recovers
         /// It replaces something that is damaged or missing from its own files.
         case repairs
         /// It needs the other members to get back what it has lost.
@@ -26,7 +24,7 @@ package struct StartOutcome {
     /// Why, in the words that the server would log where it logs any.
     package var reasons: [String] = []
     package var failure: ReplicaFailure?
-    /// Whether the snapshots and the log could replace the keyspace.
+    /// Whether the other members, or else the snapshots and the log, could replace the keyspace.
     package var canRebuild: Bool = true
 }
 
@@ -56,35 +54,31 @@ extension ReplicaOpening {
             }
         }
         do {
-            let cause: String? = try opening.causeOfRebuild()
+            let cause: String = try opening.causeOfRebuild()
             let opened: OpenedReplica = try opening.open()
             defer { opened.keyspace.stop() }
             opened.log.close()
             if opened.isNew { isRebuilt = false }
-            if isRebuilt, repairs.isEmpty, let cause {
+            if isRebuilt, repairs.isEmpty {
                 repairs.append("\(opening.keyspaceFile) \(cause), and is rebuilt")
             }
             _ = opened.directory.readVersion { repairs.append($0) }
-            return try opening.outcome(opened, repairs: repairs, isRebuilt: isRebuilt)
+            return try opening.outcome(opened, repairs: repairs)
         } catch {
             let failure = ReplicaFailure(wrapping: error)
             return StartOutcome(kind: .refuses, reasons: [failure.description], failure: failure)
         }
     }
 
-    /// Explains a rebuild that logs no damage, should there be one. Nil after a power cut.
-    private func causeOfRebuild() throws -> String? {
+    /// Explains a rebuild that logs no damage, should there be one.
+    private func causeOfRebuild() throws -> String {
         guard FileSystem.exists(keyspaceFile) else { return "is missing" }
-        guard try BootMark.word(directory: directory.keyspace) != nil else {
-            return "has no intact boot mark beside it"
-        }
-        return try BootMark.verdict(directory: directory.keyspace) == .unsynced
-            ? nil : "is empty, or older than the snapshots and the log"
+        return try KeyspaceMark.read(directory: directory.keyspace) == nil
+            ? "has no intact boot mark beside it"
+            : "is empty, or older than the snapshots and the log"
     }
 
-    private func outcome(
-        _ opened: OpenedReplica, repairs: [String], isRebuilt: Bool
-    ) throws -> StartOutcome {
+    private func outcome(_ opened: OpenedReplica, repairs: [String]) throws -> StartOutcome {
         if let reason = try reasonToWait(opened) {
             return StartOutcome(kind: .waits, reasons: [reason])
         }
@@ -93,10 +87,10 @@ extension ReplicaOpening {
             return StartOutcome(kind: .catchesUp, reasons: repairs.isEmpty ? [earlier] : repairs)
         }
         if !repairs.isEmpty { return StartOutcome(kind: .repairs, reasons: repairs) }
-        if isRebuilt { return StartOutcome(kind: .recovers) }
         let applied: UInt64 = opened.keyspace.appliedIndex
+        let isNeeded: Bool = opened.cluster.membership.depends(on: opened.memberID)
         return StartOutcome(
-            kind: .opens, canRebuild: try applied == 0 || canRebuild(through: applied))
+            kind: .opens, canRebuild: try applied == 0 || !isNeeded || canRebuild(through: applied))
     }
 
     private func reasonToWait(_ opened: OpenedReplica) throws -> String? {

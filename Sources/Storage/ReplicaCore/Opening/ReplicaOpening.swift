@@ -25,9 +25,9 @@ public struct OpenedReplica {
 /// Brings log, keyspace and snapshot files of a directory together, by the rules of durability in
 /// docs/internals/architecture.md.
 ///
-/// The keyspace file is used as it is if it passes its audit and the log reaches back to it. Else
-/// it is rebuilt from the newest snapshot file that the log reaches back to, or from nothing if the
-/// log is whole.
+/// The keyspace file is used as it is if it passes its audit and the log reaches back to it, and
+/// only the log's tail is applied to it. Else it is rebuilt from the newest snapshot file that the
+/// log reaches back to, from nothing if the log is whole, or from the peers.
 public struct ReplicaOpening {
     let settings: ReplicaSettings
     let directory: ReplicaDirectory
@@ -64,6 +64,7 @@ public struct ReplicaOpening {
         let isKnown = memberID != 0 && !isLost
         let cluster = try isKnown ? members(keyspace) : .none
         initial.membership = cluster.membership
+        do { try keyspace.beginNotingApplied() } catch { throw ReplicaFailure(error) }
         return OpenedReplica(
             memberID: memberID, directory: directory, log: log, keyspace: keyspace,
             cluster: cluster, initial: initial, isNew: isBlank,
@@ -75,26 +76,32 @@ public struct ReplicaOpening {
     typealias State = (log: WriteAheadLog, recovered: RecoveredLog, keyspace: Keyspace)
 
     /// nil if the keyspace must be rebuilt; throws KeyspaceError when it is damaged.
-    func openAsItIs(_ finding: KeyspaceAudit.Finding) throws -> State? {
+    func openAsItIs(_ finding: KeyspaceAudit.Finding, _ note: AppliedNote?) throws -> State? {
         let keyspace = try openKeyspace(finding)
         do {
             let applied = keyspace.appliedIndex
             let hasPeers = try hasPeers(keyspace)
             var (log, recovered) = try openLog(
                 applied: applied, keyspace.appliedTerm, hasPeers: hasPeers)
-            if applied > recovered.lastIndex, !hasPeers, recovered.lastIndex > 0,
-                recovered.hardState.term >= keyspace.appliedTerm
+            // A copy's note may be newer than its log, and then proves nothing. Damage has been
+            // answered for already.
+            var (index, term) = (applied, keyspace.appliedTerm)
+            if let note, note.isOriginal, note.index > index, recovered.lost == nil {
+                (index, term) = (note.index, note.term)
+            }
+            if applied > recovered.lastIndex, index == applied, !hasPeers, recovered.lastIndex > 0,
+                recovered.hardState.term >= term
             {
                 (log, recovered) = try advance(log, from: recovered.lastIndex, to: keyspace)
             }
-            if applied > recovered.lastIndex {
+            if index > recovered.lastIndex {
                 let failure = ReplicaFailure(
                     .corrupt,
                     "the log in \(directory.log) ends at entry \(recovered.lastIndex), before"
-                        + " \(applied), which is applied already")
+                        + " \(index), which is applied already")
                 guard hasPeers else { throw failure }
                 // With the log the replica's votes are gone, and it might give one twice.
-                guard recovered.hardState.term >= keyspace.appliedTerm else {
+                guard recovered.hardState.term >= term else {
                     throw ReplicaFailure(
                         .corrupt,
                         "\(failure.description), in a term that the log does not know; remove"
@@ -108,10 +115,19 @@ public struct ReplicaOpening {
                 log.close()
                 return nil
             }
+            var replay: LogReplay? = try logReplay(onto: keyspace, note)
+            try replay?.run(recovered)
             return (log, recovered, keyspace)
         } catch {
             throw ReplicaFailure(wrapping: error)
         }
+    }
+
+    /// Nil for a wrong state, which waits for the leader's, behind which the log goes on.
+    func logReplay(onto keyspace: Keyspace, _ note: AppliedNote?) throws -> LogReplay? {
+        guard !FileSystem.exists(directory.diverged) else { return nil }
+        return try LogReplay(
+            onto: keyspace, memberID: try directory.readIdentity()?.memberID ?? 0, note: note)
     }
 
     /// For the only voter, whose files were copied while it ran, the log first. The keyspace is
@@ -135,17 +151,23 @@ public struct ReplicaOpening {
             countMax: settings.entriesInMemoryMax, bytesMax: MemoryWindow.generationBytesMax)
     }
 
-    /// - Parameter isTrusted: The next start may use the file as it is, if the machine stays up.
+    /// - Parameter isTrusted: The next start may use the file as it is.
     func openKeyspace(_ finding: KeyspaceAudit.Finding = .whole, isTrusted: Bool = true) throws
         -> Keyspace
     {
         try FileSystem.makeDirectory(directory.keyspace)
-        if isTrusted { try BootMark.markRunning(directory: directory.keyspace) }
-        let keyspace = try Keyspace.open(
-            directory: directory.keyspace, options: settings.keyspace)
+        let keyspace = try directory.openKeyspace(settings.keyspace)
         try keyspace.seal(after: finding)
         try checkCluster(of: keyspace)
+        if isTrusted { try trustKeyspace() }
         return keyspace
+    }
+
+    /// From now on, the log may let go of what the file has.
+    func trustKeyspace() throws {
+        guard try KeyspaceMark.read(directory: directory.keyspace) != .running else { return }
+        try FileSystem.syncDirectory(directory.path)
+        try KeyspaceMark.running.write(directory: directory.keyspace)
     }
 
     /// Whether others can give back what damage costs this replica.

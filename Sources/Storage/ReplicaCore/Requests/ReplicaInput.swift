@@ -25,6 +25,8 @@ public enum ReplicaInput: Sendable {
     case snapshotReceived(from: UInt64, term: UInt64, path: String, SnapshotHeader)
     case snapshotSent(to: UInt64, succeeded: Bool)
     case snapshotSaved(Result<SnapshotHeader, KeyspaceError>)
+    /// `ReplicaEnvironment.finishCommit` has ended; with its error, if it has failed.
+    case committed(KeyspaceError?)
     /// The log notes durably that the snapshot of this index takes its place.
     case installMarked(UInt64)
     /// `ReplicaEnvironment.defragment` has ended, well or not.

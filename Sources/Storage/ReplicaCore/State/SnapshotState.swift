@@ -17,8 +17,12 @@ struct SnapshotState {
     /// What the deltas since the last one stand for, which a rebuild writes too.
     var omittedBytes: UInt64 = 0
     var isSaving = false
-    /// Of files that are there, rising: the log gets each once what stands before it is archived,
-    /// and keeps that so long.
+    /// Whether a snapshot file and the log can rebuild the keyspace, once the held marks are given.
+    var isLogCovered: Bool = true
+    /// No snapshot is taken for that reason before this tick.
+    var coverAtTick: UInt64 = 0
+    /// Of snapshot files and commits, rising: the log gets each once what stands before it is
+    /// archived, and keeps that so long.
     var heldMarks: [SnapshotMark] = []
     /// The log may begin behind this entry. No held or installing snapshot is newer.
     var markedIndex: UInt64 = 0
@@ -37,12 +41,17 @@ struct SnapshotState {
 
     mutating func beginSaving() {
         isSaving = true
+        beginCounting()
+    }
+
+    /// The log's growth counts from here.
+    mutating func beginCounting() {
         logBytesAtLast = logBytes
         dataBytes = nil
         (changes, omittedBytes) = (0, 0)
     }
 
-    /// A file is in place and synced.
+    /// A snapshot file or the keyspace's is synced up to the mark.
     mutating func hold(_ mark: SnapshotMark) {
         heldMarks.append(mark)
         if !Mutant.isOn(.savedSnapshotUnmarked) { markedIndex = max(markedIndex, mark.index) }

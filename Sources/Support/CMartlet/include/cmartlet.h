@@ -2,5 +2,4 @@
 #include "supervise.h"
 #include "crc32c.h"
 #include "cmartlet_agent.h"
-#include "crash_note.h"
 #include "writeback.h"

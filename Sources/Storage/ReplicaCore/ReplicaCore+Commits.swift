@@ -1,0 +1,69 @@
+import Basics
+import Keyspace
+import Raft
+import WriteAheadLog
+
+/// Applied entries wait in the keyspace's buffer, and another thread commits them to its file. The
+/// log keeps every entry that the file does not have.
+///
+/// No round waits for a commit. When the file is slower than the writes, the replica takes no new
+/// entries for a while, and goes on with heartbeats, votes and reads.
+extension ReplicaCore {
+    /// Called at the end of each round.
+    func commitIfDue() throws(ReplicaFailure) {
+        guard isStateKnown, snapshots.installing == nil else { return }
+        // What waits in memory takes its room on the disk only later, so little may wait then.
+        let milliseconds: UInt64 =
+            space.isLow ? settings.heartbeatMilliseconds : settings.commitMilliseconds
+        guard
+            commits.isDue(
+                keyspace.bufferLoad, keyspace.bufferRules, milliseconds: milliseconds, now: now)
+        else { return }
+        commits.begin(at: now)
+        guard keyspace.beginCommit() else { return try endCommit() }
+        environment.finishCommit(of: keyspace)
+    }
+
+    func committed(_ failure: KeyspaceError?) throws(ReplicaFailure) {
+        switch failure {
+        case nil: try endCommit()
+        // A peer's snapshot has taken the state's place, or is about to.
+        case let failure? where failure.code == .closed: _ = commits.end()
+        // The log has all of it, and deletions may yet make room.
+        case let failure? where failure.code == .noSpace: commits.endWithoutRoom(at: now)
+        case let failure?: throw ReplicaFailure(failure)
+        }
+    }
+
+    private func endCommit() throws(ReplicaFailure) {
+        guard commits.end(), isStateKnown, !snapshots.isSaving, snapshots.installing == nil,
+            !needsOwnSnapshots,
+            let state: Keyspace.State = Mutant.isOn(.logReleasedPastCommit)
+                ? keyspace.state : keyspace.committedState
+        else { return }
+        snapshots.hold(SnapshotMark(index: state.appliedIndex, term: state.appliedTerm))
+        snapshots.isLogCovered = false
+        try releaseLog()
+    }
+
+    /// Whether the writer may soon have to wait for the file. Upkeep pauses then, and no event loop
+    /// applies entries.
+    var isBufferFull: Bool { keyspace.bufferLoad.bytes >= keyspace.bufferRules.commitBytes }
+
+    /// Whether new entries have to wait for the commit that runs.
+    ///
+    /// A follower bears more than a leader, whose own waiting usually spares it. A commit that hangs
+    /// holds nothing back in the end: the writer then hangs with it, and the others elect a leader.
+    var isCongested: Bool {
+        guard let began: MonotonicTime = commits.runningSince,
+            now.milliseconds(since: began) < settings.stallMillisecondsMax
+        else { return false }
+        let limit: Int = keyspace.bufferRules.commitBytes
+        return keyspace.bufferLoad.bytes >= (raft?.role == .leader ? limit : limit + limit / 2)
+    }
+
+    /// How many of these a leader can propose now.
+    func room(for payloads: [Bytes]) -> Int {
+        isCongested ? 0 : raft?.room(for: payloads) ?? 0
+    }
+}

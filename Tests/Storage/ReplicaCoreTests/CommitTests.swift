@@ -1,0 +1,140 @@
+import Basics
+import Keyspace
+import KeyspaceInspection
+import Raft
+import ReplicaCore
+import TestSupport
+import Testing
+import WriteAheadLog
+
+/// When a replica commits its buffer, what it lets go of then, and what a start finds.
+@Suite struct CommitTests {
+    private func put(_ key: UInt8, bytes: Int = 10) -> Command {
+        let request = PutRequest(key: [key], value: Bytes(repeating: key, count: bytes))
+        return .transaction(TransactionRequest(success: [.put(request)]))
+    }
+
+    private func keys(_ fixture: CoreFixture) throws -> [Bytes] {
+        try #require(fixture.environment.keyspace).range(RangeRequest(.all)).get().keyValues
+            .map(\.key)
+    }
+
+    @Test func `A small change waits for its time, and a full buffer does not`() throws {
+        let fixture = try CoreFixture(voters: 1) {
+            ($0.commitMilliseconds, $0.keyspace.buffer.commitBytes) = (1_000, 200_000)
+        }
+        let keyspace = try #require(fixture.environment.keyspace)
+        try fixture.step([fixture.write(put(1))])
+        try fixture.tick(18)
+        #expect(keyspace.committedState?.revision == 1)
+        try fixture.tick(3)
+        #expect(keyspace.committedState == keyspace.state)
+        try fixture.step([fixture.write(put(2, bytes: 200_000))])
+        #expect(keyspace.committedState?.revision == 3)
+    }
+
+    @Test func `A leader holds writes back behind a slow commit, and goes on leading`() throws {
+        let fixture = try CoreFixture {
+            ($0.campaignsAtOnce, $0.keyspace.buffer.commitBytes) = (true, 100_000)
+        }
+        try fixture.elect()
+        fixture.environment.holdsCommits = true
+        for key in UInt8(1)...2 {
+            try fixture.step([fixture.write(put(key, bytes: 100_000))])
+            try fixture.acknowledge()
+        }
+        let (last, answer) = (fixture.core.raft?.lastIndex, try fixture.propose(put(3)))
+        let sent = fixture.environment.messages.count
+        try fixture.tick(4) { [fixture.message(.heartbeatResponse(read: 0))] }
+        #expect(fixture.core.raft?.lastIndex == last && fixture.environment.messages.count > sent)
+        fixture.environment.holdsCommits = false
+        try fixture.step()
+        try fixture.acknowledge()
+        #expect(answer.withLock { $0 }.map { (try? $0.get()) != nil } == true)
+    }
+
+    @Test func `A follower behind a slow commit takes no entries, and answers heartbeats`() throws {
+        let fixture = try CoreFixture { $0.keyspace.buffer.commitBytes = 100_000 }
+        fixture.environment.holdsCommits = true
+        for key in UInt8(1)...3 { try fixture.follow([put(key, bytes: 150_000)]) }
+        try fixture.step([fixture.message(.heartbeat(commit: 2, read: 0))])
+        #expect(fixture.environment.messages.last?.body == .heartbeatResponse(read: 0))
+        #expect(try keys(fixture) == [[1], [2]])
+        fixture.environment.holdsCommits = false
+        try fixture.step()
+        try fixture.follow([put(3)])
+        #expect(try keys(fixture) == [[1], [2], [3]])
+    }
+
+    @Test(arguments: [UInt64(2), 3])
+    func `Only a replica that its cluster cannot spare takes snapshots`(voters: UInt64) throws {
+        let fixture = try CoreFixture(voters: voters) { $0.snapshotLogBytes = 100_000 }
+        for key in UInt8(1)...4 { try fixture.follow([put(key, bytes: 60_000)]) }
+        let committed = try #require(fixture.environment.keyspace?.committedState).appliedIndex
+        let marks = fixture.environment.marks.map(\.index)
+        #expect(fixture.environment.savedSnapshots == (voters == 2 ? 1 : 0))
+        #expect(voters == 2 ? marks.isEmpty : committed > 0 && marks.last == committed)
+    }
+
+    @Test func `A replica that loses its peers takes a snapshot at once`() throws {
+        let fixture = try CoreFixture { $0.snapshotLogBytes = 100_000 }
+        for key in UInt8(1)...2 { try fixture.follow([put(key, bytes: 60_000)]) }
+        try fixture.tick()
+        #expect(fixture.environment.savedSnapshots == 0)
+        let change = MembershipChange([MembershipChange.Step(.remove, 3)])
+        let entry = Entry(term: 1, index: 3, kind: .membership, payload: change.encoded())
+        try fixture.step([
+            fixture.message(.append(prevIndex: 2, prevTerm: 1, entries: [entry], commit: 3))
+        ])
+        try fixture.tick(2)
+        #expect(fixture.environment.savedSnapshots == 1)
+    }
+
+    /// The log does not know that its last entry is committed. The note does.
+    private func killedFollower(in scratch: TemporaryDirectory) throws {
+        let fixture = try CoreFixture(in: scratch)
+        try fixture.follow([put(1), put(2)])
+        let entry = Entry(term: 1, index: 3, payload: put(3).encode())
+        try fixture.step([
+            fixture.message(.append(prevIndex: 2, prevTerm: 1, entries: [entry], commit: 2))
+        ])
+        try fixture.step([fixture.message(.heartbeat(commit: 3, read: 0))])
+        #expect(try keys(fixture).count == 3)
+        #expect(fixture.environment.keyspace?.committedState?.appliedIndex == 0)
+        fixture.end()
+    }
+
+    @Test func `A start after a kill, and an inspector, see all that was applied`() throws {
+        let scratch = TemporaryDirectory()
+        try killedFollower(in: scratch)
+        let replica = scratch.path + "/replica-1"
+        for (own, count) in [(replica, 3), (nil, 0)] {
+            let inspector = try KeyspaceInspector(directory: replica + "/keyspace", replica: own)
+            #expect(try inspector.summary().keys == count)
+            #expect(try inspector.snapshot(clusterID: 7).header.index == UInt64(count))
+        }
+        #expect(try keys(CoreFixture(in: scratch)) == [[1], [2], [3]])
+    }
+
+    @Test(arguments: [UInt64(1), 3])
+    func `A log that has lost applied entries is noticed`(voters: UInt64) throws {
+        let scratch = TemporaryDirectory()
+        let fixture = try CoreFixture(voters: voters, in: scratch)
+        func write(_ key: UInt8) throws {
+            try voters == 1 ? fixture.step([fixture.write(put(key))]) : fixture.follow([put(key)])
+        }
+        try write(1)
+        let name = try #require(try FileSystem.names(in: scratch.path + "/replica-1/log").first)
+        let older = try scratch.read("replica-1/log/" + name)
+        try write(2)
+        fixture.end()
+        try scratch.write("replica-1/log/" + name, older)
+        guard voters > 1 else {
+            let failure = #expect(throws: ReplicaFailure.self) {
+                try CoreFixture(voters: 1, in: scratch)
+            }
+            return #expect(failure?.exitCode == 72)
+        }
+        #expect(try CoreFixture(in: scratch).core.raft?.lost == .unknown)
+    }
+}
