@@ -45,8 +45,6 @@ final class SimulatedEnvironment: ReplicaEnvironment, @unchecked Sendable {
     private(set) var isOutOfService: Bool = false
     var serviceLimit: ServiceLimit = ServiceLimit()
     var confirmation: ReadConfirmation = ReadConfirmation()
-    /// Of a `member update` that was acknowledged in this round.
-    var promisedAddress: (id: UInt64, host: String)?
     var isDefragmenting: Bool = false
     var defragmentation: Defragmentation?
     /// A snapshot file being written.
@@ -260,9 +258,6 @@ final class SimulatedEnvironment: ReplicaEnvironment, @unchecked Sendable {
 
     func publish(_ status: ReplicaStatus) {
         if status.members != self.status.members { world.checkMembers(status.members) }
-        if let promised = promisedAddress.take() {
-            world.checkAddress(promised, in: status.members)
-        }
         if status.isAside, !self.status.isAside {
             world.coverage.noteReached(.steppedAside, times: 1)
         }

@@ -14,13 +14,17 @@ extension Simulation {
         mover = victim
         let host: String = "host-\(steps)"
         let request = MemberRequest.update(id, host: host, port: victim.number)
+        var moved: ReplicaMember = member(victim.number)
+        (moved.id, moved.peerHost) = (id, host)
+        let move = AcknowledgedMove(moved, askedTerm: term(leader))
         let (world, number) = (OneThread(self), leader.number)
         let question = PendingQuestion(
             question: .changeMembers(request),
             deadline: leader.clock.time(at: now).advanced(milliseconds: 5_000)
         ) { result in
             guard case .success = result else { return }
-            world.value.replicas[number - 1].process?.environment.promisedAddress = (id, host)
+            world.value.trace("\(number) acknowledges the move to \"\(host)\"")
+            world.value.acknowledgedMoves.append(move)
         }
         tell(leader, .question(question))
     }
@@ -46,13 +50,15 @@ extension Simulation {
         try start(mover)
     }
 
-    /// A leader that has acknowledged an address uses it.
-    func checkAddress(_ promised: (id: UInt64, host: String), in members: [ReplicaMember]) {
-        guard violation == nil, let member = members.first(where: { $0.id == promised.id }),
-            member.peerHost != promised.host
-        else { return }
-        violation = .correctness(
-            "\(member.name) was moved to \(promised.host), and is dialled at \"\(member.peerHost)\""
-        )
+    /// Checks each acknowledged move until all running replicas, and at least one, have applied it.
+    func checkMoves() throws(Violation) {
+        for (position, move) in acknowledgedMoves.enumerated().reversed() {
+            var applied: [Bool] = []
+            for replica in replicas {
+                guard let status = replica.process?.environment.status else { continue }
+                applied.append(try move.check(status, of: replica.number, committed))
+            }
+            if !applied.isEmpty, !applied.contains(false) { acknowledgedMoves.remove(at: position) }
+        }
     }
 }

@@ -96,6 +96,8 @@ public final class Simulation {
     var replacing: Int?
     /// The one replica that changes its address.
     var mover: SimulatedReplica?
+    /// Those that some running replica has yet to apply.
+    var acknowledgedMoves: [AcknowledgedMove] = []
     /// When a replica last became leader, or the faults ended.
     var steadySince: UInt64 = 0
     /// Until then comes what pauses and slow disks held up when the faults ended.
@@ -149,6 +151,7 @@ public final class Simulation {
         if options.hasPlantedBug { try followPlantedBug() }
         try runWithFaults()
         try converge()
+        for move in acknowledgedMoves { try move.checkCommitted(in: committed) }
         let undecided = try checkHistory()
         try restoreUnderOldID()
         for replica in replicas {
@@ -236,6 +239,7 @@ public final class Simulation {
             now = max(now, replica.roundAt)
             hash.add(now)
             try runRound(replica)
+            try checkMoves()
         } else {
             guard let (time, event) = queue.takeNext() else {
                 throw .liveness("nothing is left to happen")
