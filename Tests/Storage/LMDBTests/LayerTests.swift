@@ -131,7 +131,8 @@ private typealias Table = [Bytes: Bytes]
     }
 
     @Test func `A key that LMDB would refuse is refused before the commit`() throws {
-        let (layer, read) = (Layer(), try environment.beginRead())
+        let layer = Layer()
+        let read = try environment.beginRead()
         let changes = unsafe LayeredChanges(
             layer, sequence: 1, over: nil, read.view, of: environment)
         for count in [0, 512] {

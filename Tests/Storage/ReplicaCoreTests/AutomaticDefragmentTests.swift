@@ -11,6 +11,7 @@ import Testing
         let fixture = try CoreFixture {
             $0.defragmentBytesMin = 256 << 10
             $0.defragmentCheckMilliseconds = 50
+            $0.commitMilliseconds = 0
         }
         let value = Bytes(repeating: 7, count: 1 << 20)
         try fixture.follow([

@@ -70,6 +70,8 @@ import WriteAheadLog
         try opened.log.sync()
         opened.log.close()
         opened.keyspace.stop()
+        // It would vouch for the entries that still stand before the mark.
+        try FileSystem.remove(directory.keyspace + "/" + AppliedNote.fileName)
     }
 
     /// Changes an entry of `meta` as another release would; nil deletes it.

@@ -12,7 +12,9 @@ import Testing
     private let fixture: CoreFixture
 
     init() throws {
-        fixture = try CoreFixture(voters: 1) { $0.keyspace.mapBytes = 16 << 20 }
+        fixture = try CoreFixture(voters: 1) {
+            ($0.keyspace.mapBytes, $0.commitMilliseconds) = (16 << 20, 0)
+        }
         fixture.environment.disk = DiskSpace(freeBytes: 1 << 40, totalBytes: 1 << 40)
         try fixture.step()
     }
