@@ -79,6 +79,8 @@ public final class Keyspace: Sendable {
     let currentAuth: Locked<AuthSnapshot>
     private let damageNote: DamageNote
     let packer: Packer
+    /// Whether snapshots have to be of a format that release 0.7 reads.
+    public let hasOlderPeers: Locked<Bool> = Locked(false)
     let appliedNote: Locked<AppliedNoteFile?> = Locked(nil)
 
     private init(

@@ -186,6 +186,7 @@ extension ReplicaCore {
         }
         keyspace = try environment.replaceKeyspace(
             bySnapshot: installing.path, memberID: memberID)
+        chooseSnapshotFormat()
         if service.isOut { keyspace.suspendWatches() }
         raft?.snapshotInstalled(meta)
         if changes.joinToken != 0, !Mutant.isOn(.joinTokenKept) { renewJoinToken() }

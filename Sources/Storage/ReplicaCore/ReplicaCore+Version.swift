@@ -1,4 +1,5 @@
 import Basics
+import Keyspace
 import Raft
 
 /// The cluster's version is raised once every member has announced that it supports a newer one.
@@ -15,6 +16,12 @@ extension ReplicaCore {
             lowest = min(lowest, announcements.supportedVersion(of: member.id))
         }
         return lowest
+    }
+
+    /// Called whenever the keyspace or the stored version is another one.
+    func chooseSnapshotFormat() {
+        let hasOlderPeers: Bool = version.stored < .quickSnapshots
+        keyspace.hasOlderPeers.withLock { $0 = hasOlderPeers }
     }
 
     /// Called on each tick.
@@ -52,6 +59,7 @@ extension ReplicaCore {
         do throws(ReplicaFailure) {
             try environment.store(version.known)
             version.stored = version.known
+            chooseSnapshotFormat()
         } catch {
             // A full disk must not end the replica.
             guard error.fatalExit == nil else { throw error }

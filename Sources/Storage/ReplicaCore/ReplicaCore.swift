@@ -95,6 +95,7 @@ public final class ReplicaCore {
         // Of each entry one at least.
         snapshots.changes = Int(
             opened.keyspace.appliedIndex - min(snapshots.markedIndex, opened.keyspace.appliedIndex))
+        chooseSnapshotFormat()
         startOutOfService()
         if isStateKnown { environment.publish(opened.keyspace) }
         publishStatus()

@@ -27,7 +27,8 @@ import Testing
         return (reader.fields, frames, chunks)
     }
 
-    private static let kind = ChunkedFile(magic: "MRTLSNAP", versions: 3...3, name: "a snapshot")
+    private static let kind = ChunkedFile(
+        magic: "MRTLSNAP", versions: 4...4, name: "a snapshot", hashesChecksumsFrom: 4)
 
     /// What a repair makes of a file, restored.
     private func repaired(_ file: Bytes) throws -> (salvage: Salvage, keyspace: Keyspace) {

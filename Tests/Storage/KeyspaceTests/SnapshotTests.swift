@@ -326,6 +326,25 @@ import Testing
         #expect(try restored.lease(2, keys: true).get().keys == [Bytes("leased".utf8)])
     }
 
+    @Test(arguments: [false, true])
+    func `A snapshot for older peers has format 3, and the same content`(isOlder: Bool) throws {
+        let fixture = try Fixture()
+        for number in 0..<9 { try fixture.put("k\(number)", String(repeating: "v", count: 99_000)) }
+        let (hash, file) = (fixture.keyspace.hash, fixture.directory.path + "/snapshot")
+        fixture.keyspace.hasOlderPeers.withLock { $0 = isOlder }
+        try SnapshotFile.save(fixture.keyspace.snapshot(clusterID: 1), to: file)
+        let bytes = try fixture.directory.read("snapshot")
+        let wholeHash = bytes.dropLast(29).reduce(0xcbf2_9ce4_8422_2325 as UInt64) {
+            ($0 ^ UInt64($1)) &* 0x100_0000_01b3
+        }
+        #expect(bytes[8] == (isOlder ? 3 : 4))
+        #expect(try (SnapshotFile.status(file).hash == wholeHash) == isOlder)
+        fixture.keyspace.stop()
+        try SnapshotFile.restore(file, into: fixture.path, replacing: true)
+        try fixture.reopen()
+        #expect(fixture.keyspace.hash == hash)
+    }
+
     @Test func metaBlobsAreKept() throws {
         let fixture = try Fixture()
         try fixture.keyspace.setMeta("member", [1, 2])

@@ -37,7 +37,7 @@ import Testing
         notices.withLock { $0.count { $0.contains(text) } }
     }
 
-    @Test func `Entries get deltas only once the version is stored`() throws {
+    @Test func `Deltas and newer snapshots come only once the version is stored`() throws {
         let fixture = try start(leads: true)
         let value = Bytes((0..<900).map { UInt8(truncatingIfNeeded: $0 * $0 >> 3) })
         /// The bytes that the entry of an update leaves out.
@@ -62,10 +62,12 @@ import Testing
         }
         try fixture.confirm()
         #expect(try [update(), update()] == [0, 0])
+        #expect(fixture.environment.keyspace?.hasOlderPeers.withLock { $0 } == true)
         try fixture.tick(2) { [fixture.announcement(from: 3, able)] }
         try fixture.confirm()
         #expect(try version(fixture) == "0.9")
         #expect(try update() == value.count)
+        #expect(fixture.environment.keyspace?.hasOlderPeers.withLock { $0 } == false)
     }
 
     @Test func `It rises when every member was heard, and outlasts a restart without them`() throws

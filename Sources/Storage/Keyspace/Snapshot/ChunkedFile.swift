@@ -14,11 +14,17 @@ public struct ChunkedFile: Sendable {
     public var versions: ClosedRange<UInt32>
     /// What people call it.
     public var name: String
+    /// From this format version on, the trailer's hash covers only the frames' checksums.
+    package var hashesChecksumsFrom: UInt32
 
-    public init(magic: String, versions: ClosedRange<UInt32>, name: String) {
+    public init(
+        magic: String, versions: ClosedRange<UInt32>, name: String,
+        hashesChecksumsFrom: UInt32 = .max
+    ) {
         self.magic = Bytes(magic.utf8)
         self.versions = versions
         self.name = name
+        self.hashesChecksumsFrom = hashesChecksumsFrom
     }
 
     /// Magic, format version and length of the header fields.
@@ -69,14 +75,20 @@ public struct ChunkedFile: Sendable {
     }
 }
 
-/// FNV-1a of 64 bits over everything before the trailer: with every chunk's CRC32C it tells a
-/// chunk that was left out, repeated or moved.
+/// FNV-1a of 64 bits over the frames before the trailer: it tells a chunk that was left out,
+/// repeated or moved. It takes one byte at a time, so newer formats give it only each frame's CRC32C.
 struct SnapshotHash {
     private(set) var value: UInt64 = 0xcbf2_9ce4_8422_2325
+    private let takesAll: Bool
 
-    mutating func add(_ bytes: Bytes) {
+    init(_ kind: ChunkedFile, version: UInt32) { takesAll = version < kind.hashesChecksumsFrom }
+
+    /// - Parameter parts: of one frame. The last ends with its checksum.
+    mutating func add(frame parts: [Bytes]) {
         var value = self.value
-        for byte in bytes { value = (value ^ UInt64(byte)) &* 0x100_0000_01b3 }
+        for part in takesAll ? parts : [Bytes(parts[parts.count - 1].suffix(4))] {
+            for byte in part { value = (value ^ UInt64(byte)) &* 0x100_0000_01b3 }
+        }
         self.value = value
     }
 }

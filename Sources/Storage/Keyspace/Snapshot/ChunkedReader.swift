@@ -11,7 +11,7 @@ public final class ChunkedReader {
     private let seed: UInt32
     /// Of the header: with its fields, what tells one file from another.
     public let headerChecksum: UInt32
-    private var hash = SnapshotHash()
+    private var hash: SnapshotHash
     private var chunks: UInt32 = 0
     private var isSkimming: Bool = false
     /// Entries of the chunks so far; whoever decodes them counts them.
@@ -50,7 +50,8 @@ public final class ChunkedReader {
             throw KeyspaceError(
                 .badSnapshot, "\(path) at byte 0: the header's checksum does not match")
         }
-        for part in [preamble, fields, checksum] { hash.add(part) }
+        hash = SnapshotHash(kind, version: numbers[0])
+        hash.add(frame: [preamble, fields, checksum])
         self.path = path
         self.file = file
         self.kind = kind
@@ -111,7 +112,7 @@ public final class ChunkedReader {
             chunks += 1
             return []
         }
-        for part in [tag, lengths, packed, checksum] { hash.add(part) }
+        hash.add(frame: [tag, lengths, packed, checksum])
         guard let content = ChunkCompression.decompress(packed, count: Int(numbers[1])) else {
             throw damaged(start, "chunk \(chunks) does not decompress")
         }

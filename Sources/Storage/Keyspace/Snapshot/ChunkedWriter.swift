@@ -6,21 +6,25 @@ public import Basics
 /// a trailer with a hash over all. The concatenation of the frames is the file.
 public struct ChunkedWriter {
     private let kind: ChunkedFile
-    private var hash = SnapshotHash()
+    private let version: UInt32
+    private var hash: SnapshotHash
     private var bytes: UInt64 = 0
     private var entries: UInt64 = 0
     private var chunks: UInt32 = 0
     private var seed: UInt32 = 0
 
-    public init(_ kind: ChunkedFile) {
+    /// - Parameter version: of the format; by default the newest.
+    public init(_ kind: ChunkedFile, version: UInt32? = nil) {
         self.kind = kind
+        self.version = version ?? kind.versions.upperBound
+        hash = SnapshotHash(kind, version: self.version)
     }
 
     /// The first frame.
     public mutating func header(_ fields: Bytes) -> Bytes {
         var writer = ByteWriter()
         writer.write(kind.magic)
-        writer.writeLittleEndian(kind.versions.upperBound)
+        writer.writeLittleEndian(version)
         writer.writeLittleEndian(UInt32(fields.count))
         writer.write(fields)
         let checksum = CRC32C.checksum(writer.bytes)
@@ -60,7 +64,7 @@ public struct ChunkedWriter {
     }
 
     private mutating func count(_ frame: Bytes) -> Bytes {
-        hash.add(frame)
+        hash.add(frame: [frame])
         bytes += UInt64(frame.count)
         return frame
     }

@@ -2,7 +2,10 @@ package import Basics
 
 /// Numbers and parts of the snapshot format; docs/internals/formats/snapshot.md.
 package enum SnapshotFormat {
-    package static let kind = ChunkedFile(magic: "MRTLSNAP", versions: 2...3, name: "a snapshot")
+    package static let kind = ChunkedFile(
+        magic: "MRTLSNAP", versions: 2...4, name: "a snapshot", hashesChecksumsFrom: 4)
+    /// The newest that release 0.7 reads.
+    static let versionOfOlderPeers: UInt32 = 3
 
     package enum Table: UInt8 {
         case records = 1

@@ -60,7 +60,7 @@ public final class SnapshotStream: @unchecked Sendable {
     private let number: Int
     private let stored: StoredState
     private var phase = Phase.header
-    private var writer = ChunkedWriter(SnapshotFormat.kind)
+    private var writer: ChunkedWriter
     /// Those of the beginning, as they change; the last part first.
     private var leases: [Part] = []
 
@@ -74,8 +74,9 @@ public final class SnapshotStream: @unchecked Sendable {
 
     init(
         _ source: @escaping Source, clusterID: UInt64, createdMilliseconds: UInt64,
-        of pool: ReaderPool?, number: Int = 0
+        of pool: ReaderPool?, number: Int = 0, version: UInt32? = nil
     ) throws(KeyspaceError) {
+        writer = ChunkedWriter(SnapshotFormat.kind, version: version)
         (header, stored, leases) = try Self.read(source) { view throws(KeyspaceError) in
             let keys = try lmdb { () throws(LMDBError) in
                 unsafe try view.transaction.entries(of: view.tables.current)
@@ -267,7 +268,8 @@ extension Keyspace {
             }
             return try SnapshotStream(
                 source, clusterID: clusterID, createdMilliseconds: createdMilliseconds,
-                of: readers, number: number)
+                of: readers, number: number,
+                version: hasOlderPeers.withLock { $0 } ? SnapshotFormat.versionOfOlderPeers : nil)
         }
     }
 }
