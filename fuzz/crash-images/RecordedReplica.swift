@@ -175,13 +175,7 @@ private final class RecordedEnvironment: ReplicaEnvironment, @unchecked Sendable
     private func finishCommitIfDue() {
         guard let (keyspace, isDue) = commit else { return }
         commit = isDue ? nil : (keyspace, true)
-        guard isDue else { return }
-        do throws(KeyspaceError) {
-            try keyspace.finishCommit()
-            inputs.append(.committed(nil))
-        } catch {
-            inputs.append(.committed(error))
-        }
+        if isDue { inputs.append(directory.finishCommit(of: keyspace)) }
     }
 
     func finishCommit(of keyspace: Keyspace) { commit = (keyspace, false) }

@@ -109,7 +109,8 @@ public struct Recovery: Sendable {
         }
         guard log.entries.first?.index == 1 else {
             throw BackupError(
-                "\(replica) holds no state to begin with: \(notes.joined(separator: "; "))")
+                "\(replica) holds no state to begin with: \(notes.joined(separator: "; "))"
+                    + "; save what is intact with: martlet dump \(replica) repair NEW-DIR --yes")
         }
         // The whole history is in the log: an empty keyspace is the beginning.
         try saveEmpty(log.clusterID, scratch, to: path)

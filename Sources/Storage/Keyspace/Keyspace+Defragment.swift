@@ -105,6 +105,9 @@ extension Keyspace {
         // The backlog begins behind the buffer.
         if options.buffer.defersCommits { try sync() }
         try lmdb { () throws(LMDBError) in try old.copy(to: scratch) }
+        guard try !UnfinishedChange.exists(in: scratch) else {
+            throw KeyspaceError(.inputOutput, "a large change was under way; try again")
+        }
         var own = Options()
         (own.mapBytes, own.buffer) = (options.mapBytes, options.buffer)
         own.servesHistoryOnCaller = true
@@ -132,8 +135,9 @@ extension Keyspace {
         else { throw KeyspaceError(.inputOutput, "the copy differs from the keyspace") }
         // The two may differ in how far they have removed what is compacted.
         let adopted: StoredState = copy.stored.withLock { $0 }
-        let file = BufferedFile(
-            environment, path: "\(directory)/\(Self.fileName)", adopted, options)
+        // Until the rename is durable, only what the old file has counts as committed.
+        guard let filed: StoredState = readers.withFile({ $0.filed }) else { throw .closed }
+        let file = BufferedFile(environment, path: "\(directory)/\(Self.fileName)", filed, options)
         try readers.replace(by: file) { () throws(KeyspaceError) in
             // The lock file first: one that nobody holds is set up anew, whatever file it meets.
             for name in ["lock.mdb", Self.fileName] {
@@ -148,6 +152,7 @@ extension Keyspace {
             file.fail(error)
             throw error
         }
+        file.publish(filed: adopted)
         compactionWaiters.reached(adopted.compactDone)
     }
 

@@ -67,6 +67,13 @@ public final class KeyspaceInspector {
         source = try ReplicaState(directory: directory, replica: replica.map(ReplicaDirectory.init))
     }
 
+    /// The entries that the replica has applied, but that neither its file nor its log gives.
+    public func missingEntries() throws(KeyspaceError) -> ClosedRange<UInt64>? {
+        // A running replica may commit, and release its log, during the first look.
+        for _ in 0..<2 { try read { _ in } }
+        return source.missing
+    }
+
     public func summary() throws(KeyspaceError) -> Summary {
         let tables: Tables = source.tables
         let usage = try lmdb { () throws(LMDBError) in try source.environment.usage(of: tables.all)

@@ -18,8 +18,10 @@ final class ReplicaState {
     private let replica: ReplicaDirectory?
     /// The log's entries after a state of the file.
     private var tail: (base: StoredState, entries: UncommittedTail)?
-    /// The newest entry that was shown; nil before the first read.
+    /// The newest entry that the replica had applied at a read; nil before the first read.
     private var reached: UInt64?
+    /// Entries that the replica had applied, and that the log does not lead to.
+    private(set) var missing: ClosedRange<UInt64>?
 
     init(directory: String, replica: ReplicaDirectory?) throws(KeyspaceError) {
         try Keyspace.checkFileInUse(in: directory)
@@ -86,13 +88,14 @@ final class ReplicaState {
     private func tail(over file: StateView) throws(KeyspaceError) -> UncommittedTail? {
         if let tail, tail.base == file.stored { return tail.entries }
         tail = nil
+        missing = nil
         guard let replica, reached.map({ $0 > file.state.appliedIndex }) ?? true else { return nil }
         let entries = try UncommittedTail(over: file, of: environment)
+        let note: AppliedNote? = try AppliedNote.read(directory: replica.keyspace)
         do {
             var replay = try LogReplay(
                 after: file.state.appliedIndex, membership: try file.blob(Keyspace.membershipName),
-                memberID: (try? replica.readIdentity())?.memberID ?? 0,
-                note: try AppliedNote.read(directory: replica.keyspace)
+                memberID: nil, note: note
             ) { batch throws(KeyspaceError) in try entries.apply(batch, over: file) }
             try replay.run(DirectoryLogFiles(path: replica.log, isReadOnly: true), clusterID: nil)
         } catch let error as KeyspaceError {
@@ -100,7 +103,9 @@ final class ReplicaState {
         } catch {
             throw KeyspaceError(.inputOutput, "the log in \(replica.log) cannot be read: \(error)")
         }
-        (tail, reached) = ((file.stored, entries), entries.stored.state.appliedIndex)
+        let last: UInt64 = entries.stored.state.appliedIndex
+        missing = note.flatMap { $0.index > last ? last + 1...$0.index : nil }
+        (tail, reached) = ((file.stored, entries), max(last, note?.index ?? 0))
         return entries
     }
 }

@@ -49,7 +49,8 @@ public final class PageFile {
     public let path: String
     let descriptor: Int32
     public private(set) var pageBytes = 4096
-    public let fileBytes: UInt64
+    /// As of the last look at the meta pages, since a commit makes the file longer first.
+    public private(set) var fileBytes: UInt64
     var cache: [UInt64: Bytes] = [:]
 
     public init(_ path: String) throws(LMDBError) {
@@ -126,6 +127,7 @@ public final class PageFile {
             }
             metas.append(meta)
         }
+        fileBytes = UInt64(max(0, lseek(descriptor, 0, SEEK_END)))
         return (metas.sorted { $0.transaction > $1.transaction }, damage)
     }
 

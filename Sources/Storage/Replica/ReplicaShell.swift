@@ -110,15 +110,10 @@ final class ReplicaShell: ReplicaEnvironment {
     }
 
     func finishCommit(of keyspace: Keyspace) {
-        let inbox = shared.inbox
+        let (directory, inbox) = (directory, shared.inbox)
         // Writes wait for it in the end, but each of them matters more than a moment of it.
         _ = OSThread.start("commit", .reads) {
-            do throws(KeyspaceError) {
-                try keyspace.finishCommit()
-                inbox.sendAlways(.committed(nil))
-            } catch {
-                inbox.sendAlways(.committed(error))
-            }
+            inbox.sendAlways(directory.finishCommit(of: keyspace))
         }
     }
 

@@ -20,19 +20,15 @@ extension ReplicaCore {
                 keyspace.bufferLoad, keyspace.bufferRules, milliseconds: milliseconds, now: now)
         else { return }
         commits.begin(at: now)
-        guard keyspace.beginCommit() else { return try endCommit() }
+        keyspace.beginCommit()
         environment.finishCommit(of: keyspace)
     }
 
-    func committed(_ failure: KeyspaceError?) throws(ReplicaFailure) {
-        switch failure {
-        case nil: try endCommit()
-        // A peer's snapshot has taken the state's place, or is about to.
-        case let failure? where failure.code == .closed: _ = commits.end()
+    func committed(_ failure: ReplicaFailure?) throws(ReplicaFailure) {
+        guard let failure else { return try endCommit() }
         // The log has all of it, and deletions may yet make room.
-        case let failure? where failure.code == .noSpace: commits.endWithoutRoom(at: now)
-        case let failure?: throw ReplicaFailure(failure)
-        }
+        guard failure.isNoSpace else { throw failure }
+        commits.endWithoutRoom(at: now)
     }
 
     private func endCommit() throws(ReplicaFailure) {

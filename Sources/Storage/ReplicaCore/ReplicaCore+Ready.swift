@@ -128,6 +128,7 @@ extension ReplicaCore {
         // Whoever this round answers may look at the status before the round ends.
         if isStatusChanged { publishStatus() }
         if isMembershipChanged {
+            commits.hasNewMembers = true
             connect()
             advanceMembers()
         }

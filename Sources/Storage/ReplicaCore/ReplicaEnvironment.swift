@@ -48,7 +48,7 @@ public protocol ReplicaEnvironment: AnyObject, Sendable {
 
     // MARK: Keyspace
 
-    /// Calls `Keyspace.finishCommit`, and reports `.committed`.
+    /// Calls `ReplicaDirectory.finishCommit`, and reports its result.
     func finishCommit(of keyspace: Keyspace)
 
     // MARK: Snapshots

@@ -135,6 +135,31 @@ import WriteAheadLog
             }
             return #expect(failure?.exitCode == 72)
         }
-        #expect(try CoreFixture(in: scratch).core.raft?.lost == .unknown)
+        let again = try CoreFixture(in: scratch)
+        #expect(try again.core.raft?.lost == .unknown && keys(again) == [[1]])
+    }
+
+    @Test func `A founder that has lost its keyspace turns to the members that came later`() throws {
+        let scratch = TemporaryDirectory()
+        let fixture = try CoreFixture(in: scratch) {
+            ($0.snapshotLogBytes, $0.logSegmentBytes) = (100_000, 65_536)
+        }
+        for key in UInt8(1)...6 { try fixture.follow([put(key, bytes: 60_000)]) }
+        try fixture.environment.releaseLog()
+        fixture.end()
+        try FileSystem.removeTree(fixture.keyspacePath)
+        // Its settings name nobody else.
+        let again = try CoreFixture(voters: 1, in: scratch)
+        #expect(again.core.raft?.lost == .unknown && again.core.raft?.isBlank == true)
+    }
+
+    @Test func `An inspector names the applied entries that a damaged log hides`() throws {
+        let scratch = TemporaryDirectory()
+        try killedFollower(in: scratch)
+        let replica = scratch.path + "/replica-1"
+        try FileSystem.removeTree(replica + "/log")
+        try FileSystem.makeDirectory(replica + "/log")
+        let inspector = try KeyspaceInspector(directory: replica + "/keyspace", replica: replica)
+        #expect(try inspector.missingEntries() == 1...3)
     }
 }

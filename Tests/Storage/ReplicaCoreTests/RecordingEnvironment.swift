@@ -52,8 +52,12 @@ final class RecordingEnvironment: ReplicaEnvironment, @unchecked Sendable {
     func finishWork() throws -> [ReplicaInput] {
         let reports = works.isEmpty ? [] : try finishLog()
         guard !holdsCommits, let keyspace = committing.take() else { return reports }
-        try keyspace.finishCommit()
-        return reports + [.committed(nil)]
+        return reports + [directory.finishCommit(of: keyspace)]
+    }
+
+    /// Removes the segments before the newest mark.
+    func releaseLog() throws(LogError) {
+        while try wal.releaseSegment(before: (marks.last?.index ?? 0) + 1) {}
     }
 
     func closeLog() { wal.close() }

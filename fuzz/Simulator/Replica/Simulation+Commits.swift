@@ -18,15 +18,8 @@ extension Simulation {
             return queue.add(again, at: now + 200_000)
         }
         if keyspace.bufferLoad.bytes > 0 { coverage.noteReached(.appliedDuringCommit, times: 1) }
-        do throws(KeyspaceError) {
-            try keyspace.finishCommit()
-            trace(
-                "\(replica.number) has committed entry \(keyspace.committedState?.appliedIndex ?? 0)"
-            )
-            tell(replica, .committed(nil))
-        } catch {
-            tell(replica, .committed(error))
-        }
+        tell(replica, replica.directory.finishCommit(of: keyspace))
+        trace("\(replica.number) has committed entry \(keyspace.committedState?.appliedIndex ?? 0)")
         replica.process?.mustCompare = true
     }
 }

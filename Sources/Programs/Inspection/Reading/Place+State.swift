@@ -41,16 +41,26 @@ extension Place {
             within: HostProgram.bulkDeadline)
     }
 
+    /// The replica whose keyspace this is, if that has a log.
+    var owner: String? {
+        guard kind == .replica || kind == .keyspace else { return nil }
+        let replica: String = kind == .replica ? path : Files.folder(of: file) + "/.."
+        let own: String = "\(replica)/keyspace/\(Keyspace.fileName)"
+        return Files.resolved(file) == Files.resolved(own) && Files.isDirectory(replica + "/log")
+            ? replica : nil
+    }
+
+    /// The entries after this one that the keyspace's replica is known to have applied.
+    func entries(after index: UInt64) -> ClosedRange<UInt64>? {
+        guard kind == .replica || kind == .keyspace,
+            let note = try? AppliedNote.read(directory: Files.folder(of: file)), note.index > index
+        else { return nil }
+        return index + 1...note.index
+    }
+
     /// Opens the keyspace, with what its replica has applied since the file's last commit.
     func inspector() throws -> KeyspaceInspector {
-        let replica: String = Files.folder(of: file) + "/.."
-        let isOwn: Bool =
-            Files.resolved(file) == Files.resolved("\(replica)/keyspace/\(Keyspace.fileName)")
-        let found: String? = kind == .replica ? path : isOwn ? replica : nil
-        return try withKeyspace {
-            try KeyspaceInspector(
-                directory: $0, replica: found.flatMap { Files.isDirectory($0 + "/log") ? $0 : nil })
-        }
+        try withKeyspace { try KeyspaceInspector(directory: $0, replica: owner) }
     }
 
     /// Calls `body` with a snapshot file: the place itself, or a copy of the one in a backup.

@@ -260,10 +260,27 @@ final class Source {
             } else if place.kind == .folder {
                 try replayFolder()
             } else {
-                try place.inspector()
+                try inspectReplica()
             }
         opened = keyspace
         return keyspace
+    }
+
+    private func inspectReplica() throws -> KeyspaceInspector {
+        let inspector: KeyspaceInspector = try place.inspector()
+        var missing: ClosedRange<UInt64>? = try inspector.missingEntries()
+        if place.owner == nil {
+            missing = place.entries(after: try inspector.summary().state.appliedIndex)
+        }
+        if let missing { complain(ofMissing: missing) }
+        return inspector
+    }
+
+    private func complain(ofMissing entries: ClosedRange<UInt64>) {
+        isDamaged = true
+        Output.complain(
+            "\(path) is shown without the entries \(entries.lowerBound) to \(entries.upperBound),"
+                + " which its replica had applied and only its log held")
     }
 
     /// The state that a restore from the folder would have.
@@ -300,6 +317,7 @@ final class Source {
             ? "where keys may be missing or out of date"
             : "without \(salvage.lost.count) changes that are known to be lost"
         Output.complain("\(error); shown is what is intact of \(path), \(lost)")
+        if let missing = place.entries(after: salvage.header.index) { complain(ofMissing: missing) }
     }
 
     /// The folder may go as soon as the keyspace is open.

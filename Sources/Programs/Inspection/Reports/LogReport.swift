@@ -85,7 +85,8 @@ struct LogReport {
             if buildsValues { wanted = entries.filter { $0.index <= filter.range.upperBound } }
             let logged = LoggedValues(
                 buildsValues ? wanted : [], key: filter.key,
-                snapshots: Source.files(in: snapshots, suffix: ".snapshot"))
+                snapshots: Source.files(in: snapshots, suffix: ".snapshot"),
+                keyspace: buildsValues && place.kind == .replica ? try? place.inspector() : nil)
             return AnySequence(wanted.lazy.map { Described($0) }.map { ($0, logged.puts(of: $0)) })
         }
         switch place.kind {
@@ -101,7 +102,8 @@ struct LogReport {
             for place in log.damage {
                 Output.complain("\(place.error); it held \(place.held)")
             }
-            let commit = max(log.hardState.commit, log.mark.index)
+            let known: UInt64 = max(log.hardState.commit, log.mark.index)
+            let commit: UInt64 = place.entries(after: known)?.upperBound ?? known
             let all = described(log.entries, snapshots: place.path + "/snapshots")
             return (all, commit, !log.damage.isEmpty)
         case .archive, .folder:

@@ -5,8 +5,8 @@ import Raft
 
 /// Builds the values that entries of a log have as deltas.
 ///
-/// A base is the value of an earlier entry, or one in a snapshot beside the log. The log
-/// does not say which puts took effect, so the base is the candidate that gives the right checksum.
+/// A base is the value of an earlier entry, or one in a snapshot or the keyspace beside the log. The
+/// log does not say which puts took effect, so the base is the candidate that gives the right checksum.
 final class LoggedValues {
     /// So many writers can compete for a key without hiding the one that has won.
     private static let candidatesMax: Int = 256
@@ -16,6 +16,7 @@ final class LoggedValues {
         let revision: Int64
     }
 
+    private let keyspace: KeyspaceInspector?
     private var saved: [Version: Bytes] = [:]
     /// For the keys that have deltas: the last base, and the values that were put after it.
     private var candidates: [Bytes: [Bytes]] = [:]
@@ -23,7 +24,8 @@ final class LoggedValues {
     /// - Parameters:
     ///   - key: nil for all.
     ///   - snapshots: their paths, oldest first.
-    init(_ entries: [Entry], key: Bytes?, snapshots: [String]) {
+    init(_ entries: [Entry], key: Bytes?, snapshots: [String], keyspace: KeyspaceInspector? = nil) {
+        self.keyspace = keyspace
         var needed: Set<Version> = []
         for entry in entries where Command.omittedBytes(of: entry.payload) > 0 {
             for (_, put) in (try? Command(decoding: entry.payload))?.deltaPuts ?? []
@@ -65,6 +67,9 @@ final class LoggedValues {
             candidates[put.key]?.removeFirst(index)
             return value
         }
-        return saved[Version(key: put.key, revision: put.baseRevision)].flatMap(delta.applied)
+        let base: Bytes? =
+            saved[Version(key: put.key, revision: put.baseRevision)]
+            ?? (try? keyspace?.get(put.key, revision: put.baseRevision).get())?.value
+        return base.flatMap(delta.applied)
     }
 }

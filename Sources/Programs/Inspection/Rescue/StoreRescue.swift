@@ -26,6 +26,7 @@ struct StoreRescue {
 
     /// - Parameter damaged: called with the damaged places of a snapshot file.
     init(_ place: Place, scratch: String, damaged: (SnapshotSurvey.Damage) -> Void) throws {
+        let place: Place = try place.kind == .keyspace ? place.owner.map(Place.init) ?? place : place
         (self.place, self.scratch) = (place, scratch)
         let intact: String = scratch + "/intact.snapshot"
         var first: Result<Salvage, any Error>
@@ -35,6 +36,9 @@ struct StoreRescue {
         let found: Salvage? = try? first.get()
         guard place.kind == .replica else {
             (file, header, salvage) = (intact, try first.get().header, found)
+            if let missing: ClosedRange<UInt64> = place.entries(after: header.index) {
+                losses.append(Self.loss(of: missing))
+            }
             return
         }
         let log: ReplicaLog? = try? ReplicaLog.scan(place.path + "/log", .goOn)
@@ -52,12 +56,21 @@ struct StoreRescue {
                 first = .success(try place.salvage(to: intact, also: rebuild.path))
             }
             (file, header, salvage) = (intact, try first.get().header, try first.get())
+            if rebuilt == nil, let salvage, rebuild.lastIndex > header.index,
+                let later: SnapshotHeader = try rebuild.run(sound: intact, lacking: salvage)
+            {
+                (file, header) = (rebuild.path, later)
+            }
             if found?.isComplete == true, !isSound {
                 losses.append("any pages that the keyspace had not written to the disk")
             }
         }
         // A running replica's log goes on, and what it has later is no loss.
         if !place.isLive || !isSound { note(log, commit: rebuild.commit) }
+    }
+
+    private static func loss(of entries: ClosedRange<UInt64>) -> String {
+        "the writes of entries \(entries.lowerBound) to \(entries.upperBound) of the log"
     }
 
     private mutating func note(_ log: ReplicaLog?, commit: UInt64) {
@@ -67,7 +80,7 @@ struct StoreRescue {
         if log?.scan?.segments.isEmpty != false || log?.damage.isEmpty == false && !isRead {
             losses.append("any writes after entry \(index): the log is damaged or missing")
         } else if commit > index {
-            losses.append("the writes of entries \(index + 1) to \(commit) of the log")
+            losses.append(Self.loss(of: index + 1...commit))
         } else if unapplied.map({ Described($0) }).contains(where: {
             $0.isWrite || $0.type == "auth"
         }) {
@@ -133,6 +146,16 @@ struct StoreRescue {
     }
 }
 
+extension Salvage {
+    /// Whether the entry may read or change a key whose newest state is lost or in doubt.
+    fileprivate func mayBeNeeded(by entry: Entry) -> Bool {
+        let keys: [Bytes] = lost.filter(\.isCurrent).map(\.key) + doubtful
+        let described = Described(entry)
+        if described.type == "lease-revoke", !keys.isEmpty || !lostLeases.isEmpty { return true }
+        return keys.contains { described.touches($0) || entry.payload.contains($0) }
+    }
+}
+
 extension Place {
     /// Entries can be intact one by one, and yet be of different transactions.
     fileprivate var passesAudit: Bool {
@@ -162,8 +185,10 @@ private struct Rebuild {
 
     /// Nil if there is no state to begin with.
     ///
-    /// - Parameter sound: a snapshot file of the keyspace, if that is intact.
-    func run(sound: String?) throws -> SnapshotHeader? {
+    /// - Parameters:
+    ///   - sound: a snapshot file of the keyspace, if that is intact or all that there is.
+    ///   - lacking: what that file lacks. The log is applied up to the first entry that may need it.
+    func run(sound: String?, lacking: Salvage? = nil) throws -> SnapshotHeader? {
         let folder: String = scratch + "/rebuilt"
         let base: SnapshotHeader? = try restoreNewest(sound, into: folder)
         guard base != nil || log?.entries.first?.index == 1 else { return nil }
@@ -176,7 +201,8 @@ private struct Rebuild {
         let known: SnapshotHeader? = [base, keyspace].compactMap { $0 }.max { $0.index < $1.index }
         let limit: UInt64 = known.map(isOnlyVoter) == true ? .max : commit
         let entries: [Entry] = zip((index + 1)..., readable.filter { $0.index > index })
-            .prefix { $0 == $1.index && $0 <= limit }.map { $1 }
+            .prefix { $0 == $1.index && $0 <= limit && lacking?.mayBeNeeded(by: $1) != true }
+            .map { $1 }
         var replay = Replay(state, goal: .everything)
         try replay.take(entries, from: place.path + "/log")
         try replay.finish()

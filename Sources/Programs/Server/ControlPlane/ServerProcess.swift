@@ -109,7 +109,6 @@ package struct ServerProcess {
         configuration.leaderPriority = -1
         configuration.entriesInMemoryMax = 500
         configuration.keyspace.recentEventBytesMax = 64 << 10
-        configuration.keyspace.buffer.fit(memoryBytes: Int(MemoryLimit.bytes))
         configuration.isArchived = false
         configuration.campaignsAtOnce = false
         for index in configuration.members.indices
@@ -159,6 +158,7 @@ package struct ServerProcess {
         configuration.inPlaceBytesMax = Int64(MemoryLimit.bytes / 2)
         configuration.isArchived = snapshots.archives
         configuration.budget = budget
+        configuration.keyspace.buffer.fit(memoryBytes: Int(MemoryLimit.bytes))
         configuration.entryBytesInMemoryMax = MemoryLimit.entryBytes
         // Applied entries serve only followers. One that joins later can read the log's files.
         if !layout.isStoreOnly, layout.members.count == 1 { configuration.entriesInMemoryMax = 500 }

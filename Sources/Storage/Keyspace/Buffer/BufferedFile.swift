@@ -43,8 +43,6 @@ final class BufferedFile: Sendable {
 
     /// Stepping over so many deleted keys takes about as long as a commit.
     private static let skippedKeysMax: Int = 1_000_000
-    /// So many threads can read at once during a large change.
-    private static let heldReadersCount: Int = 8
 
     let environment: Environment
     let rules: BufferRules
@@ -151,7 +149,7 @@ final class BufferedFile: Sendable {
     /// Keeps readers, and with them LMDB's pages, at the present state until `publish(filed:)`.
     func holdReaders() throws(KeyspaceError) {
         var held: [FileReader] = []
-        for _ in 0..<Self.heldReadersCount {
+        for _ in 0..<ReaderPool.readersMax {
             let reader = try FileReader(environment)
             try reader.renew()
             held.append(reader)

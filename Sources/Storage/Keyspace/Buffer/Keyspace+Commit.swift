@@ -11,6 +11,7 @@ extension Keyspace {
 
     /// Sets the changes so far aside for `finishCommit`, without waiting for the disk. Returns
     /// whether there is anything to commit.
+    @discardableResult
     public func beginCommit() -> Bool {
         backlog.withLock { _ in readers.withFile { $0.freeze() } ?? false }
     }

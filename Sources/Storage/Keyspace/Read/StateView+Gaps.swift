@@ -70,8 +70,8 @@ extension StateView {
     func checkUnknown(_ name: UnsafeRawBufferPointer) throws(KeyspaceError) {
         let history = unsafe try cursor(tables.history)
         let current = unsafe try cursor(tables.current)
-        let changes = unsafe try history.neighbours(of: name)
-        let keys = unsafe try current.neighbours(of: name)
+        let changes = unsafe try history.neighbours(of: name, changesWithin: name)
+        let keys = unsafe try current.neighbours(of: name, changesWithin: name)
         if let key = unsafe keys.below?.key {
             let found = unsafe changes.below.flatMap { unsafe HistoryKey.name(of: $0.key) }
             guard let found = unsafe found, unsafe !sortsBefore(found, key) else {

@@ -13,7 +13,7 @@ package struct LogReplay {
 
     private static let batchBytesMax = 2 << 20
 
-    private let memberID: UInt64
+    private let memberID: UInt64?
     private let note: AppliedNote?
     private let applyBatch: Apply
     private var applied: UInt64
@@ -31,10 +31,10 @@ package struct LogReplay {
 
     /// - Parameters:
     ///   - membership: the state's blob of that name.
-    ///   - memberID: whose log it is.
+    ///   - memberID: whose log it is; nil to go on behind that member's removal.
     ///   - note: knows of committed entries that the log does not.
     package init(
-        after applied: UInt64, membership: Bytes?, memberID: UInt64, note: AppliedNote?,
+        after applied: UInt64, membership: Bytes?, memberID: UInt64?, note: AppliedNote?,
         apply: @escaping Apply
     ) throws(DecodingFailure) {
         (self.applied, self.memberID, self.note, applyBatch) = (applied, memberID, note, apply)
@@ -155,7 +155,7 @@ package struct LogReplay {
                 let change = try? MembershipChange(decoding: entry.payload)
             else { return nil }
             let next = before.applying(change)
-            guard next.contains(memberID), (try? cluster?.apply(change, next)) != nil else {
+            guard memberID.map(next.contains) ?? true, (try? cluster?.apply(change, next)) != nil else {
                 return nil
             }
         }

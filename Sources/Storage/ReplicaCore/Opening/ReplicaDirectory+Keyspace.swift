@@ -29,6 +29,20 @@ extension ReplicaDirectory {
             stream, to: snapshot(index: stream.header.index), room: room, written: written)
     }
 
+    /// The part of a commit that waits for the disk. Returns what the core is to hear of it.
+    public func finishCommit(of keyspace: Keyspace) -> ReplicaInput {
+        do {
+            try keyspace.finishCommit()
+            if let members: Bytes = try keyspace.meta(Keyspace.membershipName) { try note(members) }
+            return .committed(nil)
+        } catch let error as KeyspaceError where error.code == .closed {
+            // A peer's snapshot has taken the state's place, or is about to.
+            return .committed(nil)
+        } catch {
+            return .committed(ReplicaFailure(wrapping: error))
+        }
+    }
+
     /// Puts the keyspace of a snapshot file in the place of what is there; it is prepared, or made
     /// now. A diverged keyspace is kept in `damagedKeyspace` if there is room.
     public func replaceKeyspace(

@@ -20,6 +20,17 @@ extension ReplicaDirectory {
         return current
     }
 
+    private var membersFile: String { path + "/members" }
+
+    /// Keeps the members outside the keyspace too, for a start that has lost the keyspace.
+    func note(_ members: Bytes) throws(ReplicaFailure) {
+        let noted: Bytes? = try? read(membersFile, "members") { $0 }
+        if noted != members { try write(members, to: membersFile) }
+    }
+
+    /// The members that were noted last; nil if that is not known.
+    var notedMembers: ClusterMembers? { try? readMembers(membersFile) }
+
     private var versionFile: String { path + "/cluster-version" }
 
     /// The version is durable when this returns.

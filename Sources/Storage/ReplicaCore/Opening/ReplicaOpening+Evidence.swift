@@ -130,7 +130,7 @@ extension ReplicaOpening {
     }
 
     /// Of the segments that reach beyond `index`; nil if one of them is damaged.
-    private func logSpan(behind index: UInt64) throws -> (previous: UInt64, last: UInt64)? {
+    func logSpan(behind index: UInt64) throws -> (previous: UInt64, last: UInt64)? {
         var (previous, last): (UInt64, UInt64) = (.max, 0)
         do throws(LogError) {
             _ = try LogScan.scan(

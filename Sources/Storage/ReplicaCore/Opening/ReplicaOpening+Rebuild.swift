@@ -37,27 +37,33 @@ extension ReplicaOpening {
                 if let state = try replay(openKeyspace(isTrusted: false), note) { return state }
                 try FileSystem.removeTree(directory.keyspace)
             }
-            if try directory.readIdentity() != nil, FileSystem.exists(directory.founders) {
+            // Opening a log that begins later would only fill the memory with its entries.
+            let span = try logSpan(behind: 0)
+            let skipped: UInt64 = span.map { (1 ..< .max).contains($0.previous) ? $0.last : 0 } ?? 0
+            if skipped == 0, try directory.readIdentity() != nil,
+                FileSystem.exists(directory.founders)
+            {
                 let keyspace = try openKeyspace(isTrusted: false)
                 _ = try members(keyspace)
                 if let state = try replay(keyspace, note) { return state }
                 try FileSystem.removeTree(directory.keyspace)
             }
-            return try beginAnew()
+            return try beginAnew(skipping: skipped)
         } catch {
             throw ReplicaFailure(wrapping: error)
         }
     }
 
     /// Nothing is left to build on: the peers' state, or the leader's who waits for a new member.
-    private func beginAnew() throws -> State {
-        let hasPeers = settings.members.count > 1
-        var (log, recovered) = try openLog(applied: 0, 0, hasPeers: hasPeers)
+    private func beginAnew(skipping last: UInt64) throws -> State {
+        let hasPeers: Bool = try hasPeers(directory.notedMembers) || settings.members.count > 1
+        var (log, recovered) = try openLog(applied: last, 0, hasPeers: hasPeers)
         if recovered.previousIndex != 0 {
             let failure = ReplicaFailure(
                 .corrupt,
                 "the keyspace cannot be rebuilt: the log in \(directory.log) begins after entry"
-                    + " \(recovered.previousIndex), and no snapshot file reaches it")
+                    + " \(last > 0 ? log.releasedIndex : recovered.previousIndex), and no snapshot file"
+                    + " reaches it")
             guard hasPeers else { throw failure }
             noteRepair("\(failure): rebuilding from the other replicas")
             try log.restart(behind: 0, term: 0, &recovered)

@@ -83,40 +83,40 @@ public struct ReplicaOpening {
             let hasPeers = try hasPeers(keyspace)
             var (log, recovered) = try openLog(
                 applied: applied, keyspace.appliedTerm, hasPeers: hasPeers)
-            // A copy's note may be newer than its log, and then proves nothing. Damage has been
-            // answered for already.
-            var (index, term) = (applied, keyspace.appliedTerm)
-            if let note, note.isOriginal, note.index > index, recovered.lost == nil {
-                (index, term) = (note.index, note.term)
-            }
-            if applied > recovered.lastIndex, index == applied, !hasPeers, recovered.lastIndex > 0,
-                recovered.hardState.term >= term
-            {
-                (log, recovered) = try advance(log, from: recovered.lastIndex, to: keyspace)
-            }
-            if index > recovered.lastIndex {
-                let failure = ReplicaFailure(
-                    .corrupt,
-                    "the log in \(directory.log) ends at entry \(recovered.lastIndex), before"
-                        + " \(index), which is applied already")
-                guard hasPeers else { throw failure }
-                // With the log the replica's votes are gone, and it might give one twice.
-                guard recovered.hardState.term >= term else {
-                    throw ReplicaFailure(
-                        .corrupt,
-                        "\(failure.description), in a term that the log does not know; remove"
-                            + " \(directory.path) and have the replica rebuilt:"
-                            + " martlet store member replace")
-                }
-                noteRepair("\(failure): catching up from the other replicas")
-                try log.restart(behind: applied, term: keyspace.appliedTerm, &recovered)
-            }
             guard applied >= recovered.previousIndex else {
                 log.close()
                 return nil
             }
             var replay: LogReplay? = try logReplay(onto: keyspace, note)
             try replay?.run(recovered)
+            // A copy's note may be newer than its log, and then proves nothing. Damage has been
+            // answered for already.
+            var (index, term) = (applied, keyspace.appliedTerm)
+            if let note, note.isOriginal, note.index > index, recovered.lost == nil {
+                (index, term) = (note.index, note.term)
+            }
+            guard index > recovered.lastIndex else { return (log, recovered, keyspace) }
+            if index == applied, !hasPeers, recovered.lastIndex > 0, recovered.hardState.term >= term {
+                (log, recovered) = try advance(log, from: recovered.lastIndex, to: keyspace)
+                return (log, recovered, keyspace)
+            }
+            let failure = ReplicaFailure(
+                .corrupt,
+                "the log in \(directory.log) ends at entry \(recovered.lastIndex), before"
+                    + " \(index), which is applied already")
+            guard hasPeers else { throw failure }
+            // With the log the replica's votes are gone, and it might give one twice.
+            guard recovered.hardState.term >= term else {
+                throw ReplicaFailure(
+                    .corrupt,
+                    "\(failure.description), in a term that the log does not know; remove"
+                        + " \(directory.path) and have the replica rebuilt:"
+                        + " martlet store member replace")
+            }
+            noteRepair("\(failure): catching up from the other replicas")
+            // The file takes what the log still had, before the log gives that up.
+            try keyspace.sync()
+            try log.restart(behind: keyspace.appliedIndex, term: keyspace.appliedTerm, &recovered)
             return (log, recovered, keyspace)
         } catch {
             throw ReplicaFailure(wrapping: error)
@@ -171,10 +171,10 @@ public struct ReplicaOpening {
     }
 
     /// Whether others can give back what damage costs this replica.
-    func hasPeers(_ keyspace: Keyspace) throws -> Bool {
-        guard let cluster = try ClusterMembers(of: keyspace) else {
-            return settings.members.count > 1
-        }
+    func hasPeers(_ keyspace: Keyspace) throws -> Bool { try hasPeers(ClusterMembers(of: keyspace)) }
+
+    func hasPeers(_ cluster: ClusterMembers?) throws -> Bool {
+        guard let cluster else { return settings.members.count > 1 }
         let ownID = try directory.readIdentity()?.memberID
         return cluster.membership.allVoters.contains { $0 != ownID }
     }

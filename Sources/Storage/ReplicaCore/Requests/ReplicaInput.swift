@@ -26,7 +26,7 @@ public enum ReplicaInput: Sendable {
     case snapshotSent(to: UInt64, succeeded: Bool)
     case snapshotSaved(Result<SnapshotHeader, KeyspaceError>)
     /// `ReplicaEnvironment.finishCommit` has ended; with its error, if it has failed.
-    case committed(KeyspaceError?)
+    case committed(ReplicaFailure?)
     /// The log notes durably that the snapshot of this index takes its place.
     case installMarked(UInt64)
     /// `ReplicaEnvironment.defragment` has ended, well or not.

@@ -12,6 +12,8 @@ struct CommitState {
     var isLogWaiting: Bool = false
     /// The same holds for the commit that runs.
     private var releasesLog: Bool = false
+    /// The members have changed. A start decides by them whether peers can repair its files.
+    var hasNewMembers: Bool = false
     /// When the buffer was first seen to hold what no commit has taken.
     private var filledSince: MonotonicTime?
     private var pausedUntil: MonotonicTime = MonotonicTime(nanoseconds: 0)
@@ -22,14 +24,14 @@ struct CommitState {
     ) -> Bool {
         filledSince = load.bytes == 0 ? nil : filledSince ?? now
         guard runningSince == nil, now >= pausedUntil else { return false }
-        return isLogWaiting || load.isPressing || load.committingBytes > 0
+        return isLogWaiting || hasNewMembers || load.isPressing || load.committingBytes > 0
             || load.bytes >= rules.commitBytes
             || filledSince.map { now.milliseconds(since: $0) >= milliseconds } ?? false
     }
 
     mutating func begin(at now: MonotonicTime) {
         assert(runningSince == nil, "one commit runs at a time")
-        (runningSince, filledSince) = (now, nil)
+        (runningSince, filledSince, hasNewMembers) = (now, nil, false)
         releasesLog = exchange(&isLogWaiting, with: false)
     }
 
