@@ -112,6 +112,8 @@ let cModules: [Target] = [
     .target(name: "CTrust", dependencies: dependencies("NIOSSL"), path: "Sources/Support/CTrust"),
     .target(name: "CNode", path: "Sources/Support/CNode"),
     .target(name: "CRE2", path: "Sources/Support/CRE2", linkerSettings: [.linkedLibrary("re2")]),
+    .target(
+        name: "CRing", path: "Sources/Support/CRing", linkerSettings: [.linkedLibrary("uring")]),
     // Needs the headers of `libtomlplusplus-dev`.
     .target(name: "CTOML", path: "Sources/Support/CTOML"),
     .target(
@@ -172,7 +174,7 @@ let modules: [Target] = [
     // Consensus, as a pure state machine.
     module("Storage/Raft", "Basics"),
     // The segmented log on disk.
-    module("Storage/WriteAheadLog", "Raft"),
+    module("Storage/WriteAheadLog", "CRing Raft"),
     // A replica without threads, sockets or clock.
     module("Storage/ReplicaCore", "Keyspace Watchdog WriteAheadLog"),
     // Reads, checks and salvages keyspace files and snapshots from outside a replica.

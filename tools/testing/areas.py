@@ -20,7 +20,7 @@ AREAS: dict[str, Area] = {
         "test_etcdctl",
         "Storage/ Libraries/MartletStore/ Programs/Inspection/ Etcd/Housekeeping/ "
         "Programs/CLI/Store/ Support/Basics/ Support/Disks/ Support/CLMDB/ Support/CMartlet/ "
-        "Support/CZlib/ Support/CZstd/ Support/CJemalloc/ Support/Watchdog/"),
+        "Support/CZlib/ Support/CZstd/ Support/CJemalloc/ Support/CRing/ Support/Watchdog/"),
     "etcd": Area(
         "test_etcd_tls",
         "Etcd/ Storage/RemoteStore/ Support/HTTP/ Support/CNGHTTP2/ "

@@ -43,7 +43,10 @@ public final class DirectoryLogFiles: LogFiles {
     }
 
     public func open(_ name: String) throws(LogError) -> any LogFile {
-        try opened(name, (isReadOnly ? O_RDONLY : O_RDWR) | O_CLOEXEC, "cannot open the file")
+        let file: DiskFile = try opened(
+            name, (isReadOnly ? O_RDONLY : O_RDWR) | O_CLOEXEC, "cannot open the file")
+        if !isReadOnly { file.awaitRingWrites() }
+        return file
     }
 
     private func opened(_ name: String, _ flags: Int32, _ what: String) throws(LogError) -> DiskFile

@@ -13,13 +13,13 @@ final class DiskFile: LogFile {
     /// written, or pages that are not in memory, a small write costs its sync a change of the file
     /// system's own records, or waits until the page is read.
     private static let zerosBytes: UInt64 = 256 << 10
-    private static let pageBytes: UInt64 = 4096
+    static let pageBytes: UInt64 = 4096
     /// Glibc names `O_DIRECT` only for programs that ask for GNU's extensions.
     private static let directFlag: Int32 = __O_DIRECT
 
     private var descriptor: Int32
     private let path: String
-    /// Nothing of use was written here.
+    /// Nothing of use was written here, except by a ring, which only appends.
     private var blank: Range<UInt64> = 0..<0
     /// Written since pages were let go of last.
     private var cached: Range<UInt64> = 0..<0
@@ -29,6 +29,8 @@ final class DiskFile: LogFile {
     private var isDirect: Bool = false
     /// An earlier use has written its blocks, so only the page cache gains from zeros.
     private var isSpare: Bool = false
+    /// Holds the lock that `awaitRingWrites` waits for.
+    private var isLocked: Bool = false
 
     init(descriptor: Int32, path: String, writesDirectly: Bool) {
         mayWriteDirectly = writesDirectly
@@ -78,10 +80,8 @@ final class DiskFile: LogFile {
             let first = cached.isEmpty ? offset : min(cached.lowerBound, offset)
             cached = first..<max(cached.upperBound, end)
         }
-        guard end > blank.lowerBound, end < blank.upperBound else { return }
-        // The next write is likely to be as large, and to reach past the zeros anyway.
-        guard UInt64(bytes.count) < Self.zerosBytes / 2, !(isDirect && isSpare) else {
-            blank = end..<blank.upperBound
+        guard needsZeros(behind: bytes.count, at: offset) else {
+            if blank.contains(end) { blank = end..<blank.upperBound }
             return
         }
         let next = min(blank.upperBound, (end / Self.zerosBytes + 1) * Self.zerosBytes)
@@ -96,6 +96,33 @@ final class DiskFile: LogFile {
             start = stop
         }
         blank = next..<blank.upperBound
+    }
+
+    private func needsZeros(behind count: Int, at offset: UInt64) -> Bool {
+        let end: UInt64 = offset + UInt64(count)
+        // A large write is likely to be followed by another, which reaches past the zeros anyway.
+        return end > blank.lowerBound && end < blank.upperBound
+            && UInt64(count) < Self.zerosBytes / 2 && !(isDirect && isSpare)
+    }
+
+    /// A ring's write can outlive a killed process, and would then overwrite what the next one has
+    /// acknowledged. The write keeps the file open until it ends, and with it this lock.
+    func prepareForRing() {
+        if isDirect, !isLocked { isLocked = flock(descriptor, LOCK_SH | LOCK_NB) == 0 }
+    }
+
+    /// Waits for the writes that an earlier process has left in a ring. Where locks are refused,
+    /// no ring was used.
+    func awaitRingWrites() {
+        while flock(descriptor, LOCK_EX) != 0 {
+            guard errno == EINTR else { return }
+        }
+        flock(descriptor, LOCK_UN)
+    }
+
+    /// Returns nil if `write` would do more for these bytes than one direct write.
+    func ringDescriptor(for count: Int, at offset: UInt64) -> Int32? {
+        isDirect && isLocked && !needsZeros(behind: count, at: offset) ? descriptor : nil
     }
 
     private func setDirect(_ wanted: Bool) {

@@ -123,7 +123,7 @@ extension WriteAheadLog {
         bytes += Sector.seal(payload, at: first, sequence: sequence, durable: 0, salt: salt)
         precondition(bytes.count == (Int(first) + 1) * Sector.byteCount)
         try reserve(UInt64(bytes.count))
-        try write(bytes, at: 0)
+        try file.write(terminated(bytes, at: 0), at: 0)
         lastCheck = UInt32(littleEndianBytes: bytes[(bytes.count - 4)...])
         isVoteWritten = true
         segments[newest].usedBytes = UInt64(bytes.count)

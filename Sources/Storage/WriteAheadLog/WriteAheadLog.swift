@@ -4,9 +4,9 @@ public import Raft
 /// The Raft log on disk: entries, hard state and snapshot marks in segment files.
 ///
 /// One thread at a time. What is appended gathers in memory; `sync` writes it as one frame and
-/// makes it durable. Nothing is durable before `sync` returned; after any error but a refused
-/// opening the log must not be used again. The first append of a log, and the rotation to a new
-/// segment, sync by themselves.
+/// makes it durable, and so do `submit` and `complete` without waiting. Nothing is durable before
+/// that; after any error but a refused opening the log must not be used again. The first append of
+/// a log, and the rotation to a new segment, sync by themselves.
 public final class WriteAheadLog {
     public struct Options: Sendable {
         /// A segment is closed when it would pass this size; one larger frame goes alone.
@@ -44,7 +44,8 @@ public final class WriteAheadLog {
     public internal(set) var lastIndex: UInt64
     var lastTerm: UInt64
     /// Records that wait for the next write.
-    private var pending = Frame.begin(reserving: 0)
+    private(set) var pending: ByteWriter = Frame.begin(reserving: 0)
+    var submitted: SubmittedFrame?
     private static let firstRecordBytes: Int = 4096
 
     /// Opens the log of `files`, or begins one if there is none. A write that a crash tore is
@@ -151,10 +152,15 @@ public final class WriteAheadLog {
         return entries[..<(end ?? entries.endIndex)]
     }
 
+    /// With room for a hard state.
+    static func recordBytes(of entries: ArraySlice<Entry>) -> Int {
+        entries.reduce(32) { $0 + LogRecord.entryHeaderBytes + $1.payload.count }
+    }
+
     private func write(
         _ hardState: HardState?, _ entries: ArraySlice<Entry>
     ) throws(LogError) {
-        let recordBytes = entries.reduce(32) { $0 + LogRecord.entryHeaderBytes + $1.payload.count }
+        let recordBytes: Int = Self.recordBytes(of: entries)
         try makeRoom(recordBytes)
         if pending.count == Frame.headerBytes, recordBytes > Self.firstRecordBytes {
             pending = Frame.begin(reserving: recordBytes)
@@ -212,22 +218,39 @@ public final class WriteAheadLog {
 
     /// Closes the file; what is not synced is gone.
     public func close() {
+        precondition(submitted == nil || submitted?.result != nil, "a write is in flight")
         file.close()
     }
 
     /// Comes before anything of the append is noted: a new segment begins with what was.
     private func makeRoom(_ recordBytes: Int) throws(LogError) {
         if pending.count > options.frameBytesMax { try flush() }
+        if needsRotation(for: recordBytes) { try rotate(void: nil) }
+    }
+
+    func needsRotation(for recordBytes: Int) -> Bool {
         let newest = segments[segments.count - 1]
         let payload = pending.count + recordBytes
         let end =
             newest.usedBytes + UInt64(Sector.count(ofPayload: payload) * Sector.byteCount)
-        if end > options.segmentBytes, newest.lastEntry > 0 { try rotate(void: nil) }
+        return end > options.segmentBytes && newest.lastEntry > 0
     }
+
+    var hasPending: Bool { pending.count > Frame.headerBytes }
 
     /// Writes what waits as one frame.
     public func flush() throws(LogError) {
-        guard pending.count > Frame.headerBytes else { return }
+        try settleSubmitted()
+        guard hasPending else { return }
+        let offset: UInt64 = segments[segments.count - 1].usedBytes
+        let frame: Bytes = sealPending()
+        try reserve(offset + UInt64(frame.count))
+        if !isVoteWritten { try writeVote() }
+        try file.write(terminated(consume frame, at: offset), at: offset)
+    }
+
+    /// Turns what waits into the segment's next frame, which the caller must write.
+    func sealPending() -> Bytes {
         // Swapped, so that sealing changes it in place.
         var records: ByteWriter = Frame.begin(reserving: Self.firstRecordBytes)
         swap(&records, &pending)
@@ -237,22 +260,17 @@ public final class WriteAheadLog {
         let bytes = Sector.seal(
             payload, at: UInt32(clamping: offset / 512), sequence: segments[newest].sequence,
             durable: UInt32(clamping: durable / 512), salt: salt)
-        let end: UInt64 = offset + UInt64(bytes.count)
-        let check = UInt32(littleEndianBytes: bytes[(bytes.count - 4)...])
-        try reserve(end)
-        if !isVoteWritten { try writeVote() }
-        try write(consume bytes, at: offset)
-        lastCheck = check
-        segments[newest].usedBytes = end
+        lastCheck = UInt32(littleEndianBytes: bytes[(bytes.count - 4)...])
+        segments[newest].usedBytes = offset + UInt64(bytes.count)
+        return bytes
     }
 
-    /// Writes a frame and, where space is reserved, zeros in the sector behind it: the next frame
-    /// begins there, and what the disk did to bytes that nobody reads must not pass for damage of
-    /// a frame.
-    func write(_ frame: consuming Bytes, at offset: UInt64) throws(LogError) {
+    /// A frame and, where space is reserved, zeros in the sector behind it: the next frame begins
+    /// there, and what the disk did to bytes that nobody reads must not pass for damage of a frame.
+    func terminated(_ frame: consuming Bytes, at offset: UInt64) -> Bytes {
         let end = offset + UInt64(frame.count) + UInt64(Sector.byteCount)
         if end <= reserved { frame.append(contentsOf: Sector.zeros) }
-        try file.write(frame, at: offset)
+        return frame
     }
 
     func reserve(_ size: UInt64) throws(LogError) {

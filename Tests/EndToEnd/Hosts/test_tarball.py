@@ -108,7 +108,7 @@ class TarballTests(unittest.TestCase):
     def test_the_root_has_no_library_of_the_build(self):
         names = " ".join(path.name for path in self.root.rglob("*.so*"))
         self.assertNotRegex(
-            names, "swift|Foundation|icu|lmdb|jemalloc|ldns|yaml|nghttp2|sodium|libre2|stdc")
+            names, "swift|Foundation|icu|lmdb|jemalloc|ldns|yaml|nghttp2|sodium|libre2|uring|stdc")
         for program in "usr/local/bin/martlet", "usr/local/bin/martlet-dump":
             path = str(self.root / program)
             headers = run(["readelf", "--program-headers", "--dynamic", path]).out
