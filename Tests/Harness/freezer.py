@@ -27,10 +27,12 @@ def frozen(pid, thread=""):
 
 @contextlib.contextmanager
 def delayed_syncs(pids, seconds=3600):
-    """Meanwhile each sync of these processes takes that long."""
+    """Meanwhile each sync of these processes takes that long. A write through io_uring cannot be
+    delayed, so it is refused, and the member syncs its log with system calls from then on."""
     with subprocess.Popen(
-            ["strace", "-f", "-qq", "-o", os.devnull, "-e", f"trace={SYNCS}", "-e",
-             f"inject={SYNCS}:delay_exit={seconds}s", *(f"--attach={pid}" for pid in pids)],
+            ["strace", "-f", "-qq", "-o", os.devnull, "-e", f"trace={SYNCS},io_uring_enter",
+             "-e", f"inject={SYNCS}:delay_exit={seconds}s",
+             "-e", "inject=io_uring_enter:error=EPERM", *(f"--attach={pid}" for pid in pids)],
             stderr=subprocess.DEVNULL) as tracer:
         try:
             yield
@@ -40,10 +42,11 @@ def delayed_syncs(pids, seconds=3600):
 
 
 @contextlib.contextmanager
-def own_disk(folder):
-    """Meanwhile a new file system is mounted at this folder."""
+def own_disk(folder, image_folder=None):
+    """Meanwhile a new file system is mounted at this folder. Its device hangs while the file
+    system of `image_folder` is frozen."""
     os.makedirs(folder, exist_ok=True)
-    with tempfile.NamedTemporaryFile() as image:
+    with tempfile.NamedTemporaryFile(dir=image_folder) as image:
         image.truncate(2 << 30)
         subprocess.run(["mkfs.ext4", "-q", image.name], check=True)
         if subprocess.run(["mount", "-o", "loop", image.name, folder], check=False).returncode:

@@ -56,8 +56,6 @@ public final class Replica: Sendable {
         } catch {
             throw directory.noteDamage(of: error)
         }
-        let logWriter = LogWriter(
-            log: opened.log, inbox: shared.inbox, metrics: configuration.settings.metrics)
         // Of its own: the core runs on it, and what clients do must not hold up heartbeats.
         let group = MultiThreadedEventLoopGroup(numberOfThreads: 1)
         configuration.group = group
@@ -71,7 +69,9 @@ public final class Replica: Sendable {
             group.shutdownGracefully { _ in }
             throw error
         }
-        logWriter.start(sending: transport)
+        let logWriter = LogWriter(
+            log: opened.log, transport: transport, metrics: configuration.settings.metrics)
+        logWriter.start()
         let readers = WorkerPool(name: "reader", threads: 2, limit: 100_000)
         let scrubber = ScrubService(configuration.settings, directory, shared)
         let shell = ReplicaShell(

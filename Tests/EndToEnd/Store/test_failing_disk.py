@@ -11,13 +11,15 @@ import time
 import unittest
 
 from cluster import MARTLET, Cluster, run, wait_for
+from rings import WITHOUT_IO_URING, require_io_uring, ring_writes
 
 # Fails fsync and fdatasync for want of space, or writes, or requests for room, of files whose path holds
-# FAIL_PATH, once FAIL_IF exists.
+# FAIL_PATH, once FAIL_IF exists. A write through io_uring is both a write and a sync.
 SHIM = r"""
 #define _GNU_SOURCE
 #include <dlfcn.h>
 #include <errno.h>
+#include <liburing.h>
 #include <limits.h>
 #include <stdio.h>
 #include <stdlib.h>
@@ -49,6 +51,19 @@ WRITE(pwrite64, off64_t)
     return fails(file, "room") ? EIO : real(file, from, count); }
 ROOM(posix_fallocate, off_t)
 ROOM(posix_fallocate64, off64_t)
+static int ring_file = -1;
+int io_uring_submit(struct io_uring *ring) {
+    int (*real)(struct io_uring *) = dlsym(RTLD_NEXT, "io_uring_submit");
+    ring_file = ring->sq.sqes[ring->sq.sqe_head & ring->sq.ring_mask].fd;
+    return real(ring);
+}
+int io_uring_get_events(struct io_uring *ring) {
+    int (*real)(struct io_uring *) = dlsym(RTLD_NEXT, "io_uring_get_events");
+    int result = real(ring);
+    if (io_uring_cq_ready(ring) && (fails(ring_file, "write") || fails(ring_file, "sync")))
+        ring->cq.cqes[*ring->cq.khead & ring->cq.ring_mask].res = -errno;
+    return result;
+}
 """
 
 
@@ -78,10 +93,18 @@ class FailingDiskTests(unittest.TestCase):
     def tearDown(self):
         self.cluster.close()
 
-    def up(self, call, path):
+    def up(self, call, path, prefix=()):
         self.cluster.up(env={"LD_PRELOAD": self.shim, "FAIL_CALL": call, "FAIL_PATH": path,
-                             "FAIL_IF": self.fails_if})
+                             "FAIL_IF": self.fails_if}, prefix=prefix)
         self.put("before")
+
+    def up_with_log(self, call, path, number, has_ring):
+        """The replica with this number then writes its log through io_uring, or on its thread."""
+        if has_ring:
+            require_io_uring()
+        self.up(call, path, () if has_ring else WITHOUT_IO_URING)
+        pid = self.cluster.pid(f"replica-{number}")
+        wait_for("its way to write", lambda: any(ring_writes(pid)) == has_ring)
 
     def put(self, name, count=5, size=1):
         for number in range(count):
@@ -111,7 +134,13 @@ class FailingDiskTests(unittest.TestCase):
         return len(done.out.split()) if done.code == 0 else None
 
     def test_a_sync_of_the_log_that_fails_is_the_end_of_the_replica(self):
-        self.up("sync", "/replica-2")
+        self.fail_a_sync(has_ring=False)
+
+    def test_a_sync_of_the_log_that_fails_in_io_uring(self):
+        self.fail_a_sync(has_ring=True)
+
+    def fail_a_sync(self, has_ring):
+        self.up_with_log("sync", "/replica-2", 2, has_ring)
         self.fail()
         self.put("after")
         # No full disk, though the kernel says so: what it reads back is not to be trusted.
@@ -135,7 +164,13 @@ class FailingDiskTests(unittest.TestCase):
         wait_for("all the keys", lambda: self.count(2, "--consistency=s") == 10)
 
     def test_a_write_of_the_log_that_fails(self):
-        self.up("write", "/replica-3/log")
+        self.fail_a_write(has_ring=False)
+
+    def test_a_write_of_the_log_that_fails_in_io_uring(self):
+        self.fail_a_write(has_ring=True)
+
+    def fail_a_write(self, has_ring):
+        self.up_with_log("write", "/replica-3/log", 3, has_ring)
         self.fail()
         self.put("after")
         self.says("replica-3 ended with exit code 70", "/replica-3/log/",

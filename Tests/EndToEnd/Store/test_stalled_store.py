@@ -2,6 +2,9 @@
 
 import contextlib
 import os
+import pathlib
+import shutil
+import signal
 import subprocess
 import unittest
 
@@ -9,7 +12,16 @@ from cluster import MARTLET, run, wait_for
 from freezer import frozen, frozen_disk, own_disk
 from members import Members
 from network import require_isolated_root
+from rings import refuse_io_uring, require_io_uring, ring_writes
 from test_store_status import page, status, store
+
+
+def waits_for_a_lock(pid):
+    flock = {"x86_64": "73 ", "aarch64": "32 "}[os.uname().machine]
+    with contextlib.suppress(FileNotFoundError, ProcessLookupError):
+        return any(path.read_text().startswith(flock)
+                   for path in pathlib.Path(f"/proc/{pid}/task").glob("*/syscall"))
+    return False
 
 
 class StalledReplicaTests(unittest.TestCase):
@@ -38,6 +50,7 @@ class StalledReplicaTests(unittest.TestCase):
             self.stalled, "get", "k", "--print-value-only", check=False).out), "new\n")
 
     def test_a_log_that_hangs_in_an_idle_cluster(self):
+        self.members.before[3] = refuse_io_uring
         self.start()
         with frozen(self.members.processes[3].pid, "log"):
             wait_for("the refusal", lambda: "not enough started members" in store(
@@ -45,6 +58,73 @@ class StalledReplicaTests(unittest.TestCase):
             wait_for("its log", lambda: "stalled: the disk" in self.members.log(3))
             self.assert_stalled()
             self.assertIn("stalled", status(self.healthy, "2 of 3")["infra3"]["STATE"])
+        self.assert_recovers()
+
+    def start_with_a_disk_for_the_log(self, image_folder=None):
+        """Returns the folder of the third member's log, which it writes through io_uring."""
+        def uses_ring():
+            self.succeeds(self.stalled, "put", "k", "old")
+            return any(ring_writes(self.members.processes[3].pid))
+
+        require_io_uring()
+        self.start()
+        self.members.stop(3)
+        log, = pathlib.Path(self.members.data(3)).rglob("log")
+        aside = shutil.copytree(log, self.members.folder + "/aside")
+        self.enterContext(own_disk(log, image_folder))
+        os.rmdir(log / "lost+found")
+        shutil.copytree(aside, log, dirs_exist_ok=True)
+        self.members.start(3)
+        self.addCleanup(self.members.stop, 3)
+        wait_for("a write through io_uring", uses_ring)
+        return log
+
+    @contextlib.contextmanager
+    def hanging_in_the_ring(self, disk, leader="infra1"):
+        """Freezes the disk, and tries again if the write that hangs is one of the log's thread."""
+        for _ in range(10):
+            self.succeeds(self.healthy, "transfer-leader", leader)
+            self.succeeds(self.stalled, "put", "k", "old")
+            with frozen_disk(disk):
+                store(self.healthy, "put", "k", "new", check=False)
+                submitted, completed = ring_writes(self.members.processes[3].pid)
+                if submitted > completed:
+                    yield
+                    return
+        self.fail("no write hangs in the ring")
+
+    def test_a_leader_whose_write_hangs_in_io_uring(self):
+        log = self.start_with_a_disk_for_the_log()
+        with self.hanging_in_the_ring(log, leader="infra3"):
+            # Only a core that still runs says this.
+            wait_for("its log", lambda: "stalled: the disk" in self.members.log(3))
+            self.assert_stalled()
+            self.assertNotIn("stalled: the replica", self.members.log(3))
+        self.assert_recovers()
+
+    def test_a_stop_waits_for_the_write_in_io_uring(self):
+        log = self.start_with_a_disk_for_the_log()
+        process = self.members.processes[3]
+        with self.hanging_in_the_ring(log):
+            process.terminate()
+            wait_for("its peer port to close", lambda: run(
+                ["curl", "-sm3", "--noproxy", "*", self.members.peer(3)], check=False).code == 7)
+            self.assertIsNone(process.poll())
+        self.assertEqual(process.wait(timeout=60), 0)
+        self.members.start(3)
+        self.assert_recovers()
+
+    def test_a_start_waits_for_the_write_of_a_killed_process(self):
+        device = self.members.folder + "/device"
+        self.enterContext(own_disk(device))
+        self.start_with_a_disk_for_the_log(image_folder=device)
+        with self.hanging_in_the_ring(device):
+            try:
+                self.members.stop(3, signal.SIGKILL)
+            except subprocess.TimeoutExpired:
+                self.skipTest("the write hangs before it has left the process")
+            self.members.start(3)
+            wait_for("its wait", lambda: waits_for_a_lock(self.members.processes[3].pid))
         self.assert_recovers()
 
     def test_a_core_that_hangs(self):
