@@ -3,6 +3,7 @@
 
 #include <dlfcn.h>
 #include <fcntl.h>
+#include <liburing.h>
 #include <limits.h>
 #include <pthread.h>
 #include <stdarg.h>
@@ -229,6 +230,30 @@ int fsync(int fd) {
 int fdatasync(int fd) {
     did(fd, RECORDER_SYNC, 0);
     return NEXT(fdatasync)(fd);
+}
+
+/// The one write that is in a ring, until its completion is posted.
+static struct io_uring_sqe submitted;
+
+// Any part of a ring's write may be on the disk from now on.
+int io_uring_submit(struct io_uring *ring) {
+    submitted = ring->sq.sqes[ring->sq.sqe_head & ring->sq.ring_mask];
+    if (io_uring_sq_ready(ring) != 1 || submitted.opcode != IORING_OP_WRITE) abort();
+    wrote(submitted.fd, (void *)(uintptr_t)submitted.addr, submitted.len, (off_t)submitted.off);
+    return NEXT(io_uring_submit)(ring);
+}
+
+// It is durable only from its completion on, and only if it asked for that.
+int io_uring_get_events(struct io_uring *ring) {
+    int result = NEXT(io_uring_get_events)(ring);
+    struct io_uring_cqe *completion;
+    if (io_uring_cq_ready(ring) == 0 || io_uring_peek_cqe(ring, &completion) != 0) return result;
+    bool is_durable = submitted.rw_flags & RWF_DSYNC && completion->res == (int)submitted.len;
+    char *path = is_durable ? of_descriptor(submitted.fd) : NULL;
+    if (path)
+        add((struct recorder_operation){.kind = RECORDER_SYNC_RANGE, .path = path,
+            .offset = submitted.off, .length = submitted.len});
+    return result;
 }
 
 // Maps are synced by their file here; this one may sync a part, which the record has no word for.

@@ -79,6 +79,13 @@ final class DiskNode {
         }
     }
 
+    /// Makes whole sectors of a file durable, and nothing else.
+    func sync(_ range: Range<Int>) {
+        precondition(range.lowerBound % 512 == 0 && range.upperBound % 512 == 0)
+        durable.write(content[range], at: range.lowerBound)
+        dirty.removeAll { range.contains($0 * 512) }
+    }
+
     /// Throws unless this is what lies at a path: else something was done that is not recorded.
     func check(against path: String) throws(ReplicaFailure) {
         guard isDirectory else {

@@ -153,7 +153,7 @@ private final class RecordedEnvironment: ReplicaEnvironment, @unchecked Sendable
                 var batch = LogBatch()
                 for work in waiting { try batch.write(work, to: writeAheadLog) }
                 waiting = []
-                try writeAheadLog.sync()
+                try LogSyncs.sync(writeAheadLog)
                 send(batch.messages)
                 inputs += batch.reports(writeAheadLog)
                 while try writeAheadLog.releaseSegment(before: batch.coveredBefore) {}

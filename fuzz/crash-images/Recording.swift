@@ -45,6 +45,9 @@ struct Recording {
             unsafe node(path).write(bytes, at: Int(operation.offset))
         case RECORDER_RESIZE: node(path).resize(Int(unsafe operation.offset))
         case RECORDER_SYNC: node(path).sync()
+        case RECORDER_SYNC_RANGE:
+            let start = Int(unsafe operation.offset)
+            node(path).sync(start..<start + (unsafe operation.length))
         case RECORDER_RENAME:
             let target = unsafe String(cString: operation.target)
             let (parent, name) = parent(path)

@@ -84,6 +84,7 @@ struct CrashImages {
         unsafe recorder_start(path)
         try workload.run(writer, in: path)
         recorder_stop()
+        say("\(writer.scene): \(LogSyncs.summary())")
         var recording = Recording()
         while recording.position < recording.count { recording.advance() }
         try recording.root.check(against: path)

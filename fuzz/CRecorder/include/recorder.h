@@ -5,8 +5,9 @@
 
 /// Keeps what this process does to the files below one directory: every write, change of size, sync,
 /// creation, new name and removal, in order. A program that links this target replaces the calls of
-/// the C library, also for the libraries that it loads (LMDB); nothing that is released links it.
-/// What is stored in shared maps is looked for before each of these calls, and before notes.
+/// the C library and liburing, also for the libraries that it loads (LMDB); nothing that is
+/// released links it. What is stored in shared maps is looked for before each of these calls, and
+/// before notes.
 
 enum recorder_kind {
     RECORDER_CREATE = 1,
@@ -17,6 +18,8 @@ enum recorder_kind {
     RECORDER_RESIZE,
     /// Of a file's content, or of a directory's names.
     RECORDER_SYNC,
+    /// Of the `length` bytes at `offset` alone, as a write with RWF_DSYNC makes it.
+    RECORDER_SYNC_RANGE,
     RECORDER_RENAME,
     RECORDER_REMOVE,
     RECORDER_MAKE_DIRECTORY,
