@@ -25,6 +25,11 @@ public struct KeyspaceAudit {
     private var sum: UInt64 = 0
     private var contentHash: UInt64 = 0
 
+    /// Whether a file is there that is too short to hold anything.
+    public static func isBare(directory: String) -> Bool {
+        (try? PageFile(directory + "/" + Keyspace.fileName))?.isBare == true
+    }
+
     /// Takes a few reads. Throws for a foreign or newer file, but not for damage.
     public static func label(directory: String) throws(KeyspaceError) -> Label {
         var label = Label()

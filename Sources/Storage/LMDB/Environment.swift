@@ -61,6 +61,10 @@ import Glibc
         unsafe mdb_env_get_fd(environment, &descriptor)
         self.descriptor = descriptor
         try clearDeadReaders()
+        // A new file's meta pages reach the disk before any page that they could lead to.
+        var facts = MDB_envinfo()
+        unsafe mdb_env_info(environment, &facts)
+        if unsafe facts.me_last_txnid == 0, !options.isReadOnly, !options.skipsSync { try sync() }
     }
 
     private static func open(

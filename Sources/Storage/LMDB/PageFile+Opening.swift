@@ -1,8 +1,13 @@
+import Glibc
+
 /// What has to be in order before LMDB opens a file.
 ///
 /// LMDB believes its meta pages: a page that they lead to beyond the end of the file ends the
 /// process with a bus error, and with a last page that is too low pages in use are written over.
 extension PageFile {
+    /// Whether the file ends with its meta pages, as this host's LMDB makes it before a first commit.
+    public var isBare: Bool { fileBytes <= 2 * UInt64(getpagesize()) }
+
     /// The first thing that is wrong; nil for a file that LMDB can open. Takes a few reads, however
     /// large the file: damage further down is met, and told from data, by whoever reads there.
     public func damageAtOpening() -> Damage? {

@@ -12,6 +12,10 @@ extension ReplicaOpening {
             let label = try KeyspaceAudit.label(directory: directory.keyspace)
             if let cluster = label.cluster { try checkCluster(cluster) }
             let mark = try KeyspaceMark.read(directory: directory.keyspace)
+            // A power cut may have torn it while it was made.
+            if mark == nil, KeyspaceAudit.isBare(directory: directory.keyspace) {
+                try FileSystem.remove(keyspaceFile)
+            }
             let note = try AppliedNote.read(directory: directory.keyspace)
             var damage: String? = mark?.damage
             // Asked at most once, because it reads the log and a snapshot.
