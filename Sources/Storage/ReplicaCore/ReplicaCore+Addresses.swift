@@ -4,6 +4,7 @@ import Basics
 extension ReplicaCore {
     /// Gives the members the addresses of this start.
     func readdress() {
+        peers.firstAddresses = peers.firstAddresses.without(movedIn: cluster)
         var members: ClusterMembers = cluster
         for position in members.members.indices { readdress(&members.members[position]) }
         peers.addressed = members

@@ -139,7 +139,8 @@ import WriteAheadLog
         #expect(try again.core.raft?.lost == .unknown && keys(again) == [[1]])
     }
 
-    @Test func `A founder that has lost its keyspace turns to the members that came later`() throws {
+    @Test func `A founder that has lost its keyspace turns to the members that came later`() throws
+    {
         let scratch = TemporaryDirectory()
         let fixture = try CoreFixture(in: scratch) {
             ($0.snapshotLogBytes, $0.logSegmentBytes) = (100_000, 65_536)

@@ -8,12 +8,16 @@ import Testing
         fixture.environment.status.members.first { $0.id == id }?.peerPort
     }
 
-    private func move(_ id: UInt64, to port: Int, _ fixture: CoreFixture) throws {
+    private func move(_ id: UInt64, to port: Int, _ fixture: CoreFixture, index: UInt64 = 1) throws
+    {
         let member = ReplicaMember(id: id, name: "replica-\(id)", peerHost: "", peerPort: port)
         let change = MembershipChange.addVoter(id, context: member.encoded())
-        let entry = Entry(term: 1, index: 1, kind: .membership, payload: change.encoded())
+        let entry = Entry(term: 1, index: index, kind: .membership, payload: change.encoded())
         try fixture.step([
-            fixture.message(.append(prevIndex: 0, prevTerm: 0, entries: [entry], commit: 1))
+            fixture.message(
+                .append(
+                    prevIndex: index - 1, prevTerm: min(1, index - 1), entries: [entry],
+                    commit: index))
         ])
     }
 
@@ -41,6 +45,21 @@ import Testing
         #expect(port(of: 3, fixture) == 7)
         try move(3, to: 9, fixture)
         #expect(port(of: 3, fixture) == 9)
+    }
+
+    @Test func `An update back to the first address overrides the configuration too`() throws {
+        let scratch = TemporaryDirectory()
+        try CoreFixture(in: scratch) { $0.followsStoredAddresses = true }.end()
+        for start in 0..<3 {
+            let fixture = try CoreFixture(in: scratch) { settings in
+                settings.followsStoredAddresses = true
+                settings.members[2].peerPort = 9
+            }
+            defer { fixture.end() }
+            if start == 0 { try move(3, to: 9, fixture) }
+            if start == 1 { try move(3, to: 3, fixture, index: 2) }
+            #expect(port(of: 3, fixture) == (start == 0 ? 9 : 3))
+        }
     }
 
     @Test func `A member that does not answer is also dialled where it says it is`() throws {

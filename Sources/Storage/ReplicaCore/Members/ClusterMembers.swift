@@ -29,6 +29,15 @@ public struct ClusterMembers: Sendable, Hashable {
     public func member(_ id: UInt64) -> ReplicaMember? { members.first { $0.id == id } }
     public func member(named name: String) -> ReplicaMember? { members.first { $0.name == name } }
 
+    /// A record of addresses, less the members that have another one in `later`.
+    func without(movedIn later: ClusterMembers) -> ClusterMembers {
+        var rest: ClusterMembers = self
+        rest.members.removeAll { own in
+            later.member(own.id).map { $0.peerAddress != own.peerAddress } ?? false
+        }
+        return rest
+    }
+
     /// The members after a committed change. The context of a step that adds somebody, or changes
     /// what is known of a member, is that member, encoded.
     mutating func apply(

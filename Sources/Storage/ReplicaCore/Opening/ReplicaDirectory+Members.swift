@@ -13,11 +13,13 @@ extension ReplicaDirectory {
         return members
     }
 
-    /// The members as they were stored at the first call on this directory, which records them.
+    /// The members as they were stored at the first call on this directory, which records them,
+    /// without those whose stored address has changed since.
     func firstAddresses(orElse current: ClusterMembers) throws(ReplicaFailure) -> ClusterMembers {
-        if let members = try readMembers(addresses) { return members }
-        try write(current.encoded(), to: addresses)
-        return current
+        let recorded: ClusterMembers? = try readMembers(addresses)
+        let first: ClusterMembers = (recorded ?? current).without(movedIn: current)
+        if first != recorded { try write(first.encoded(), to: addresses) }
+        return first
     }
 
     private var membersFile: String { path + "/members" }
@@ -25,7 +27,11 @@ extension ReplicaDirectory {
     /// Keeps the members outside the keyspace too, for a start that has lost the keyspace.
     func note(_ members: Bytes) throws(ReplicaFailure) {
         let noted: Bytes? = try? read(membersFile, "members") { $0 }
-        if noted != members { try write(members, to: membersFile) }
+        guard noted != members else { return }
+        try write(members, to: membersFile)
+        if FileSystem.exists(addresses), let current: ClusterMembers = notedMembers {
+            _ = try firstAddresses(orElse: current)
+        }
     }
 
     /// The members that were noted last; nil if that is not known.

@@ -11,8 +11,8 @@ struct Leaver {
 struct PeerBook {
     private static let remotesMax: Int = 8
 
-    /// The stored members at the first start that followed stored addresses.
-    let firstAddresses: ClusterMembers
+    /// The stored members at the first start that followed stored addresses, unless they have moved.
+    var firstAddresses: ClusterMembers
     /// Exactly the stored members, with the addresses of this start.
     var addressed: ClusterMembers = .none
     /// Each peer's newest hello, by its id.
