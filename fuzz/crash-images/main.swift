@@ -63,8 +63,8 @@ struct CrashImages {
                 + " to \(client.scene) and to \(leader.scene), whose state was wrong"
                 + " \(leader.wrongStates.count) times"
                 + " (\(exhaustive) of all subsets of few sectors,"
-                + " \(duringCommits) during a commit, \(rolledBack) within a large change), seed \(seed):"
-                + " \(lost) lost, \(unopenable) unopenable")
+                + " \(duringCommits) during a commit, \(rolledBack) within a large change),"
+                + " seed \(seed): \(lost) lost, \(unopenable) unopenable")
         guard !leader.wrongStates.isEmpty else {
             say("no wrong state was recorded: it takes more writes")
             return 1

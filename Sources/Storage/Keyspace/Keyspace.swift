@@ -203,8 +203,8 @@ public final class Keyspace: Sendable {
     }
 
     /// Ends every watcher with `StoreError.stopped`, and every `SnapshotStream` after the frame
-    /// that it is at; waits for reads and a commit that run, and lets go of the file. What is only in
-    /// the buffer is dropped, so an orderly end calls `sync` first.
+    /// that it is at; waits for reads and a commit that run, and lets go of the file. What is only
+    /// in the buffer is dropped, so an orderly end calls `sync` first.
     public func stop() {
         hub.stop()
         compactionWaiters.stop()

@@ -6,8 +6,8 @@ import LMDB
 import ReplicaCore
 import WriteAheadLog
 
-/// Read transactions on a keyspace file, in use or not. Given the file's replica, they also show the
-/// entries that it has applied and not committed to the file.
+/// Read transactions on a keyspace file, in use or not. Given the file's replica, they also show
+/// the entries that it has applied and not committed to the file.
 final class ReplicaState {
     /// The replica is given so long to finish a change that it writes in pieces.
     private static let waitMillisecondsMax: UInt64 = 120_000

@@ -5,7 +5,7 @@ import Glibc
 /// LMDB believes its meta pages: a page that they lead to beyond the end of the file ends the
 /// process with a bus error, and with a last page that is too low pages in use are written over.
 extension PageFile {
-    /// Whether the file ends with its meta pages, as this host's LMDB makes it before a first commit.
+    /// Whether the file ends with its meta pages, as a new one does on this host.
     public var isBare: Bool { fileBytes <= 2 * UInt64(getpagesize()) }
 
     /// The first thing that is wrong; nil for a file that LMDB can open. Takes a few reads, however

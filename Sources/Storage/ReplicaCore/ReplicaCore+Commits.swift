@@ -48,8 +48,8 @@ extension ReplicaCore {
 
     /// Whether new entries have to wait for the commit that runs.
     ///
-    /// A follower bears more than a leader, whose own waiting usually spares it. A commit that hangs
-    /// holds nothing back in the end: the writer then hangs with it, and the others elect a leader.
+    /// A follower bears more than a leader, whose own waiting usually spares it. A commit that
+    /// hangs holds nothing back in the end: the writer hangs with it, and another member leads.
     var isCongested: Bool {
         guard let began: MonotonicTime = commits.runningSince,
             now.milliseconds(since: began) < settings.stallMillisecondsMax

@@ -5,8 +5,9 @@ import Raft
 
 /// Builds the values that entries of a log have as deltas.
 ///
-/// A base is the value of an earlier entry, or one in a snapshot or the keyspace beside the log. The
-/// log does not say which puts took effect, so the base is the candidate that gives the right checksum.
+/// A base is the value of an earlier entry, or one in a snapshot or the keyspace beside the log.
+/// The log does not say which puts took effect, so the base is the candidate that gives the right
+/// checksum.
 final class LoggedValues {
     /// So many writers can compete for a key without hiding the one that has won.
     private static let candidatesMax: Int = 256

@@ -26,7 +26,8 @@ struct StoreRescue {
 
     /// - Parameter damaged: called with the damaged places of a snapshot file.
     init(_ place: Place, scratch: String, damaged: (SnapshotSurvey.Damage) -> Void) throws {
-        let place: Place = try place.kind == .keyspace ? place.owner.map(Place.init) ?? place : place
+        let place: Place =
+            try place.kind == .keyspace ? place.owner.map(Place.init) ?? place : place
         (self.place, self.scratch) = (place, scratch)
         let intact: String = scratch + "/intact.snapshot"
         var first: Result<Salvage, any Error>
@@ -187,7 +188,7 @@ private struct Rebuild {
     ///
     /// - Parameters:
     ///   - sound: a snapshot file of the keyspace, if that is intact or all that there is.
-    ///   - lacking: what that file lacks. The log is applied up to the first entry that may need it.
+    ///   - lacking: what that file lacks. The log is applied up to an entry that may need it.
     func run(sound: String?, lacking: Salvage? = nil) throws -> SnapshotHeader? {
         let folder: String = scratch + "/rebuilt"
         let base: SnapshotHeader? = try restoreNewest(sound, into: folder)

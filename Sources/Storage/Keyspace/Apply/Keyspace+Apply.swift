@@ -125,7 +125,7 @@ extension Keyspace {
         hub.publish(applier.events.groups, after.state)
     }
 
-    /// Before the change is published, so that nobody sees data of an entry by rights that ended before it.
+    /// Before the change is published, so that no right that has ended shows the entry's data.
     private func publish(_ auth: AuthSnapshot) {
         currentAuth.withLock { $0 = auth }
         hub.take(auth)

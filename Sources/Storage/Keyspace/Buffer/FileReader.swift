@@ -16,6 +16,8 @@ final class FileReader: @unchecked Sendable {
 
     /// Takes the file's newest state.
     func renew() throws(KeyspaceError) {
+        use.begin()
+        defer { use.end() }
         try lmdb { () throws(LMDBError) in try transaction.renew() }
     }
 

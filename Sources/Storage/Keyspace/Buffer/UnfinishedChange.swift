@@ -3,8 +3,8 @@ import Host
 package import LMDB
 
 /// A change that is too large for memory, such as the deletion of a million keys, takes several
-/// transactions. Until the last, the file has no state record. In its place it has the meta pages of
-/// the state before, whose other pages the writer's process keeps from being reused.
+/// transactions. Until the last, the file has no state record. In its place it has the meta pages
+/// of the state before, whose other pages the writer's process keeps from being reused.
 ///
 /// So no reader takes the file for a state, and after a crash it goes back to the one before.
 public enum UnfinishedChange {

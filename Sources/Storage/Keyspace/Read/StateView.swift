@@ -1,8 +1,8 @@
 package import Basics
 package import LMDB
 
-/// The keyspace as one transaction sees it through the buffer: a reader, or the writer in the middle
-/// of its batch. Everything that reads the tables is an extension of this.
+/// The keyspace as one transaction sees it through the buffer: a reader, or the writer in the
+/// middle of its batch. Everything that reads the tables is an extension of this.
 ///
 /// Must not outlive its transaction; the closures that hand it out see to that.
 @safe package struct StateView {

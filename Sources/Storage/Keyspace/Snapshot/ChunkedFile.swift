@@ -76,7 +76,7 @@ public struct ChunkedFile: Sendable {
 }
 
 /// FNV-1a of 64 bits over the frames before the trailer: it tells a chunk that was left out,
-/// repeated or moved. It takes one byte at a time, so newer formats give it only each frame's CRC32C.
+/// repeated or moved. It takes one byte at a time, so format 4 gives it only each frame's CRC32C.
 struct SnapshotHash {
     private(set) var value: UInt64 = 0xcbf2_9ce4_8422_2325
     private let takesAll: Bool

@@ -31,6 +31,7 @@ import Synchronization
     private var free: UnsafeMutableRawBufferPointer = unsafe .init(start: nil, count: 0)
     private var blockBytes: Int = Layer.firstBlockBytes
     private var random: SeededRandom
+    private let writing: ExclusiveUse = ExclusiveUse()
 
     public init() {
         unsafe view = LayerView.allocate()
@@ -68,6 +69,8 @@ import Synchronization
 
     /// Takes back the changes after `sequence`, which no reader may have been given.
     public func undo(after sequence: UInt64) {
+        writing.begin()
+        defer { writing.end() }
         for table in 0..<Self.tablesMax {
             var next = unsafe view.head(Database(identifier: UInt32(table))).next()
             while let node = unsafe next {
@@ -84,6 +87,8 @@ import Synchronization
     func store(
         _ key: UnsafeRawBufferPointer, valueBytes: Int?, in database: Database, sequence: UInt64
     ) -> (room: UnsafeMutableRawBufferPointer, isNew: Bool) {
+        writing.begin()
+        defer { writing.end() }
         let (node, isNew) = unsafe node(for: key, in: database)
         let headerBytes: Int = unsafe MemoryLayout<LayerNode.Version>.size
         let count: Int = valueBytes ?? 0

@@ -155,7 +155,8 @@ package struct LogReplay {
                 let change = try? MembershipChange(decoding: entry.payload)
             else { return nil }
             let next = before.applying(change)
-            guard memberID.map(next.contains) ?? true, (try? cluster?.apply(change, next)) != nil else {
+            guard memberID.map(next.contains) ?? true, (try? cluster?.apply(change, next)) != nil
+            else {
                 return nil
             }
         }

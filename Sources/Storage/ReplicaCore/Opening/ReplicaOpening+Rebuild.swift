@@ -62,8 +62,8 @@ extension ReplicaOpening {
             let failure = ReplicaFailure(
                 .corrupt,
                 "the keyspace cannot be rebuilt: the log in \(directory.log) begins after entry"
-                    + " \(last > 0 ? log.releasedIndex : recovered.previousIndex), and no snapshot file"
-                    + " reaches it")
+                    + " \(last > 0 ? log.releasedIndex : recovered.previousIndex), and no"
+                    + " snapshot file reaches it")
             guard hasPeers else { throw failure }
             noteRepair("\(failure): rebuilding from the other replicas")
             try log.restart(behind: 0, term: 0, &recovered)

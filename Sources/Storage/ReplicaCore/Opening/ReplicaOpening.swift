@@ -96,7 +96,9 @@ public struct ReplicaOpening {
                 (index, term) = (note.index, note.term)
             }
             guard index > recovered.lastIndex else { return (log, recovered, keyspace) }
-            if index == applied, !hasPeers, recovered.lastIndex > 0, recovered.hardState.term >= term {
+            if index == applied, !hasPeers, recovered.lastIndex > 0,
+                recovered.hardState.term >= term
+            {
                 (log, recovered) = try advance(log, from: recovered.lastIndex, to: keyspace)
                 return (log, recovered, keyspace)
             }
@@ -171,7 +173,9 @@ public struct ReplicaOpening {
     }
 
     /// Whether others can give back what damage costs this replica.
-    func hasPeers(_ keyspace: Keyspace) throws -> Bool { try hasPeers(ClusterMembers(of: keyspace)) }
+    func hasPeers(_ keyspace: Keyspace) throws -> Bool {
+        try hasPeers(ClusterMembers(of: keyspace))
+    }
 
     func hasPeers(_ cluster: ClusterMembers?) throws -> Bool {
         guard let cluster else { return settings.members.count > 1 }

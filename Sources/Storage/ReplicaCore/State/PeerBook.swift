@@ -11,7 +11,7 @@ struct Leaver {
 struct PeerBook {
     private static let remotesMax: Int = 8
 
-    /// The stored members at the first start that followed stored addresses, unless they have moved.
+    /// The stored members at the first start that followed stored addresses, until they move.
     var firstAddresses: ClusterMembers
     /// Exactly the stored members, with the addresses of this start.
     var addressed: ClusterMembers = .none
