@@ -62,7 +62,7 @@ import Glibc
         self.descriptor = descriptor
         try clearDeadReaders()
         // A new file's meta pages reach the disk before any page that they could lead to.
-        var facts = MDB_envinfo()
+        var facts = unsafe MDB_envinfo()
         unsafe mdb_env_info(environment, &facts)
         if unsafe facts.me_last_txnid == 0, !options.isReadOnly, !options.skipsSync { try sync() }
     }
