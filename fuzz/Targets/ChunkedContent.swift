@@ -14,7 +14,8 @@ struct ChunkedContent {
         // Behind the magic; every version so far fits its lowest byte.
         let kind = ChunkedFile(
             magic: String(decoding: file[..<8], as: UTF8.self),
-            versions: UInt32(file[8])...UInt32(file[8]), name: "the sample")
+            versions: UInt32(file[8])...UInt32(file[8]), name: "the sample",
+            hashesChecksumsFrom: file.starts(with: "MRTLSNAP".utf8) ? 4 : .max)
         self.kind = kind
         // Of the trailer: entries, hash of eight bytes, checksum of four.
         var count = 0

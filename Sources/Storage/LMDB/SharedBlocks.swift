@@ -48,6 +48,8 @@ package enum SharedBlocks {
             // Each user holds a lock on the first byte.
             if !ranges.isEmpty, lockf(lock, F_TLOCK, 1) == 0 { rewrite(ranges, of: lock) }
         }
+        // Only the one writer changes the data file, and that is the caller.
+        unshare([directory + "/data.mdb"])
     }
 
     private static func sharedRanges(of file: Int32) -> [Range<Int>] {

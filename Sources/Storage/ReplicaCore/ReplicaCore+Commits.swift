@@ -12,12 +12,11 @@ extension ReplicaCore {
     /// Called at the end of each round.
     func commitIfDue() throws(ReplicaFailure) {
         guard isStateKnown, snapshots.installing == nil else { return }
-        // What waits in memory takes its room on the disk only later, so little may wait then.
+        let load: BufferLoad = keyspace.bufferLoad
         let milliseconds: UInt64 =
-            space.isLow ? settings.heartbeatMilliseconds : settings.commitMilliseconds
-        guard
-            commits.isDue(
-                keyspace.bufferLoad, keyspace.bufferRules, milliseconds: milliseconds, now: now)
+            load.bytes > space.bufferBytesMax
+            ? settings.heartbeatMilliseconds : settings.commitMilliseconds
+        guard commits.isDue(load, keyspace.bufferRules, milliseconds: milliseconds, now: now)
         else { return }
         commits.begin(at: now)
         keyspace.beginCommit()

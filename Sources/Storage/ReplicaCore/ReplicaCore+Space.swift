@@ -21,6 +21,7 @@ extension ReplicaCore {
             ClusterAlarm(memberID: memberID, kind: .noSpace))
         space.isLow = disk.freeBytes < limits.enough
         space.isAmple = disk.freeBytes > limits.enough + Self.ampleBytes
+        space.bufferBytesMax = (disk.freeBytes - min(disk.freeBytes, limits.enough)) / 16
         if !isRaised { postponeSteppingAside() }
         guard isRaised || space.isLow || space.isAside || limits.quota > 0 else { return }
         let usage = keyspace.fileUsage()

@@ -107,8 +107,9 @@ class DumpTests(unittest.TestCase):
     def copy(self, name, change):
         """The replica's directory, with the keyspace file changed by a function of its bytes."""
         copy = os.path.join(self.cluster.scratch, name)
-        # Most of the file is a hole as long as it is open.
-        run(["cp", "-r", "--sparse=always", self.replica, copy])
+        # A scrub commits first.
+        self.cluster.store("scrub")
+        run(["cp", "-r", self.replica, copy])
         with open(os.path.join(copy, "keyspace", "data.mdb"), "r+b") as file:
             with mmap.mmap(file.fileno(), 0) as content:
                 change(content)

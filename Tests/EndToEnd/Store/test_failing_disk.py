@@ -13,8 +13,8 @@ import unittest
 from cluster import MARTLET, Cluster, run, wait_for
 from rings import WITHOUT_IO_URING, require_io_uring, ring_writes
 
-# Fails fsync and fdatasync for want of space, or writes, or requests for room, of files whose path holds
-# FAIL_PATH, once FAIL_IF exists. A write through io_uring is both a write and a sync.
+# Fails fsync and fdatasync, for want of space or as a "broken sync", or writes, of files whose path
+# holds FAIL_PATH, once FAIL_IF exists. A write through io_uring is both a write and a sync.
 SHIM = r"""
 #define _GNU_SOURCE
 #include <dlfcn.h>
@@ -38,7 +38,8 @@ static int fails(int file, const char *call) {
     return strstr(path, part) != 0;
 }
 #define SYNC(name) int name(int file) { \
-    int (*real)(int) = dlsym(RTLD_NEXT, #name); return fails(file, "sync") ? -1 : real(file); }
+    int (*real)(int) = dlsym(RTLD_NEXT, #name); \
+    return fails(file, "sync") || fails(file, "broken sync") ? -1 : real(file); }
 SYNC(fsync)
 SYNC(fdatasync)
 #define WRITE(name, type) ssize_t name(int file, const void *bytes, size_t count, type at) { \
@@ -46,11 +47,6 @@ SYNC(fdatasync)
     return fails(file, "write") ? -1 : real(file, bytes, count, at); }
 WRITE(pwrite, off_t)
 WRITE(pwrite64, off64_t)
-#define ROOM(name, type) int name(int file, type from, type count) { \
-    int (*real)(int, type, type) = dlsym(RTLD_NEXT, #name); \
-    return fails(file, "room") ? EIO : real(file, from, count); }
-ROOM(posix_fallocate, off_t)
-ROOM(posix_fallocate64, off64_t)
 static int ring_file = -1;
 int io_uring_submit(struct io_uring *ring) {
     int (*real)(struct io_uring *) = dlsym(RTLD_NEXT, "io_uring_submit");
@@ -177,19 +173,20 @@ class FailingDiskTests(unittest.TestCase):
                   ".wal: cannot write: Input/output error", "stays stopped")
         wait_for("all the keys", lambda: self.count(1) == 10)
 
-    def test_room_for_the_keyspace_that_is_refused(self):
-        """The log has it all: the replica is started until the disk takes it."""
-        self.up("room", "/replica-1/keyspace/data.mdb")
+    def test_a_commit_without_room_loses_nothing(self):
+        """The log has it all, and the next commit writes the same pages again."""
+        self.up("sync", "/replica-1/keyspace/data.mdb")
         self.fail()
         self.put("after", count=50, size=100_000)
-        self.says("replica-1 ended with exit code 1", "/replica-1/keyspace", "Input/output error",
-                  "starts again")
+        self.assertEqual(self.cluster.stop(), 0)
         os.remove(self.fails_if)
-        self.says("replica-1 is back")
+        self.assertFalse(os.path.exists(self.cluster.directory + "/replica-1/failed"))
+        self.cluster.up()
         wait_for("all the keys", lambda: self.count(1, "--consistency=s") == 55)
+        self.assertIn("no damage", self.cluster.store("scrub").out)
 
     def test_a_sync_of_the_keyspace_that_fails_at_the_end(self):
-        self.up("sync", "/replica-1/keyspace/data.mdb")
+        self.up("broken sync", "/replica-1/keyspace/data.mdb")
         self.fail()
         self.assertEqual(self.cluster.stop(), 0)
         os.remove(self.fails_if)

@@ -73,6 +73,8 @@ class MetricsTests(unittest.TestCase):
             self.cluster.etcdctl("put", f"moves/{index}", "v" * 100)
         self.cluster.etcdctl("get", "moves/", "--prefix")
         self.cluster.etcdctl("del", "moves/", "--prefix")
+        # A scrub commits first.
+        self.cluster.store("scrub")
         after = self.scrape()
 
         def grown(name, **labels):
@@ -116,6 +118,8 @@ class MetricsTests(unittest.TestCase):
         either alert if the total had the pages that no defragmentation gives back."""
         for index in range(20):
             self.cluster.etcdctl("put", f"free/{index}", "v" * 100_000)
+        # A scrub commits first.
+        self.cluster.store("scrub")
         deleted = json.loads(self.cluster.etcdctl("del", "free/", "--prefix", "-w", "json").out)
         self.cluster.etcdctl("compaction", str(deleted["header"]["revision"]))
 

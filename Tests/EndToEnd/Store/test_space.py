@@ -97,6 +97,8 @@ class Defragment(unittest.TestCase):
         cluster.store("put", "--stdin", input="".join(
             f"{prefix}/{number} {'v' * 500_000}\n" for prefix in ("gone", "kept")
             for number in range(20)))
+        # A scrub commits first.
+        cluster.store("scrub")
         cluster.store("del", "--prefix", "gone/")
 
         def status():

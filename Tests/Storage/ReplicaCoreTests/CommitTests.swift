@@ -1,4 +1,5 @@
 import Basics
+import Disks
 import Keyspace
 import KeyspaceInspection
 import Raft
@@ -31,6 +32,17 @@ import WriteAheadLog
         #expect(keyspace.committedState == keyspace.state)
         try fixture.step([fixture.write(put(2, bytes: 200_000))])
         #expect(keyspace.committedState?.revision == 3)
+    }
+
+    @Test func `The buffer holds only a small part of the disk's spare room`() throws {
+        let fixture = try CoreFixture(voters: 1)
+        fixture.environment.disk = DiskSpace(freeBytes: 28 << 20, totalBytes: 64 << 20)
+        let keyspace = try #require(fixture.environment.keyspace)
+        for (key, revision) in [(UInt8(1), Int64(1)), (2, 3)] {
+            try fixture.step([fixture.write(put(key, bytes: 600_000))])
+            try fixture.tick(8)
+            #expect(keyspace.committedState?.revision == revision)
+        }
     }
 
     @Test func `A leader holds writes back behind a slow commit, and goes on leading`() throws {

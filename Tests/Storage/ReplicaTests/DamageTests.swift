@@ -47,6 +47,7 @@ import Testing
         try await cluster.mustPut(0, "damaged", "needle-needle")
         try await cluster.mustPut(0, "other", "1")
         #expect(try await cluster.mustGet(1, "damaged") == "needle-needle")
+        try cluster[1].keyspace?.sync()
         let file = cluster.directory(1) + "/keyspace/data.mdb"
         #expect(try Self.damage(file, Bytes("needle-needle".utf8)) > 0)
         guard case .failure(let error) = local(cluster[1], "damaged") else {
@@ -79,6 +80,7 @@ import Testing
         try await cluster.mustPut(0, "damaged", "needle-needle")
         try await cluster.mustPut(0, "other", "1")
         #expect(try await cluster.mustGet(1, "other") == "1")
+        try cluster[1].keyspace?.sync()
         let file = cluster.directory(1) + "/keyspace/data.mdb"
         #expect(try Self.damage(file, Bytes("needle-needle".utf8)) > 0)
         try await eventually("the end of the damaged replica") {
@@ -105,6 +107,7 @@ import Testing
         for number in 0..<8 { try await cluster.mustPut(0, "key-\(number)", "needle-needle") }
         for number in 0..<8 { try await cluster.mustPut(0, "after-\(number)", "whole") }
         #expect(try await cluster.mustGet(1, "after-7") == "whole")
+        try cluster[1].keyspace?.sync()
         let log = cluster.directory(1) + "/log"
         let segment = try #require(
             TemporaryDirectory.entries(log).first { $0.hasSuffix(".wal") })
@@ -249,6 +252,8 @@ import Testing
         }
         try transaction.commit()
         try environment.sync()
+        // As from a release that left the seal alone; else the audit would find the change.
+        try KeyspaceMark.clean.write(directory: directory)
     }
 
     /// Pages that are no pages any more: the file is set aside at the start.

@@ -123,7 +123,7 @@ final class TestCluster: @unchecked Sendable {
     }
 
     func remove(_ index: Int) {
-        for folder in ["log", "keyspace", "snapshots", "keyspace.new"] {
+        for folder in ["log", "keyspace", "snapshots", "keyspace.new", "keyspace.damaged"] {
             removeTree(directory(index) + "/" + folder)
         }
         removeTree(directory(index))

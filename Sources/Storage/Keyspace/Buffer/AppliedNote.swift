@@ -9,7 +9,8 @@ import Host
 /// to a start after a kill and to `martlet dump`, and it shows when a log has lost applied entries.
 public struct AppliedNote: Sendable, Hashable {
     public static let fileName: String = "applied"
-    fileprivate static let bytes: Int = 28
+    /// Btrfs keeps a shorter file among its metadata, where each change needs new room.
+    fileprivate static let bytes: Int = 4096
     /// A read can overlap a store of the running replica.
     private static let readsMax: Int = 3
 
@@ -29,7 +30,7 @@ public struct AppliedNote: Sendable, Hashable {
                 (0..<3).map { unsafe raw.loadUnaligned(fromByteOffset: 8 * $0, as: UInt64.self) }
             }
             var status = stat()
-            guard content[24...].littleEndianWords[0] == CRC32C.checksum(content[..<24]),
+            guard content[24..<28].littleEndianWords[0] == CRC32C.checksum(content[..<24]),
                 unsafe stat(path, &status) == 0
             else { continue }
             return AppliedNote(

@@ -11,6 +11,9 @@ struct SpaceWatch {
     var isLow = false
     /// The disk has more room than writes can fill while the replica dozes.
     var isAmple: Bool = false
+    /// How much the keyspace's buffer may hold without a hurry: it takes its room on the disk only
+    /// later, and other replicas on that disk count on the same room.
+    var bufferBytesMax: UInt64 = .max
     var shrinkAtTick: UInt64 = 0
     /// The replica takes no part in Raft until it has space. It is out of service, and no request
     /// waits in it.
