@@ -84,6 +84,8 @@ final class ScrubService: Sendable {
 
     private func scrubAll() -> Result<ScrubReport, StoreError> {
         guard let keyspace = shared.keyspace.withLock({ $0 }) else { return .failure(.noLeader) }
+        // Or the newest records would be read from memory. The core hears of a failure by itself.
+        try? keyspace.sync()
         var scrubber = Scrubber()
         do throws(KeyspaceError) {
             while try scrubber.step(keyspace, bytesMax: 64 << 20, now: MonotonicTime.now) {

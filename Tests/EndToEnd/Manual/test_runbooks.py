@@ -209,12 +209,20 @@ class StorePageTests(unittest.TestCase):
         self.addCleanup(run, ["umount", "-l", str(self.data.parent)])
         self.addCleanup(self.terminal.run, "martlet stop stock --now")
         self.begin()
-        for count in range(2000):
-            done = self.etcdctl(1, "put", f"/logs/{count}", input=os.urandom(50_000).hex(),
+        count = 0
+
+        def is_refused(number):
+            nonlocal count
+            done = self.etcdctl(number, "put", f"/logs/{count}", input=os.urandom(50_000).hex(),
                                 check=False)
-            if done.code != 0:
-                break
-        self.assertIn("database space exceeded", done.err)
+            if done.code == 0:
+                count += 1
+            else:
+                self.assertIn("database space exceeded", done.err)
+            return done.code != 0
+
+        # An early alarm ends by itself when the replicas cut their logs.
+        self.assertTrue(any(all(map(is_refused, (1, 2, 3) * 4)) for _ in range(2000)))
         alarms, delete, *rest = page("runbooks/full-disk.md")
         follow([alarms, replace(delete, output=str(count), varying=[]), *rest], {"": self.terminal})
         self.check_the_second_replica_serves()

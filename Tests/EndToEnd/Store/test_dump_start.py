@@ -164,7 +164,7 @@ class StartTests(unittest.TestCase):
         (self.replica / "keyspace/boot").write_text("running another-boot\n")
         code, start = self.verify()
         self.assertEqual((code, start["outcome"]), (0, "opens"))
-        (self.replica / "keyspace/boot").write_text("damaged\nby the test\n")
+        (self.replica / "keyspace/boot").unlink()
         code, start = self.verify()
         self.assertEqual((code, start["outcome"]), (0, "recovers"))
         (self.replica / "keyspace").rename(self.data / "aside")
