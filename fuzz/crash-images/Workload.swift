@@ -20,7 +20,10 @@ struct Workload {
         var state = states[states.count - 1]
         let key = "k\(random.below(40))"
         var operations = [put("count", Bytes("\(number)".utf8), &state)]
-        if random.chance(1, in: 6) {
+        if Self.isLarge(Int(number)) {
+            let value = Bytes(repeating: UInt8(number % 251), count: 25_000)
+            operations.append(put("large", value, &state))
+        } else if random.chance(1, in: 6) {
             state[key] = nil
             operations.append(.deleteRange(DeleteRangeRequest(.key(Bytes(key.utf8)))))
         } else {
@@ -31,6 +34,9 @@ struct Workload {
         states.append(state)
         commands.append(.transaction(TransactionRequest(success: operations)))
     }
+
+    /// Such a write and the next one are a change that the keyspace writes in pieces.
+    private static func isLarge(_ number: Int) -> Bool { number % 40 == 20 }
 
     private func put(_ key: String, _ value: Bytes, _ state: inout [String: Bytes]) -> Operation {
         state[key] = value
@@ -44,7 +50,8 @@ struct Workload {
         var replica = try writer.start(in: directory, acknowledged: 0)
         var (done, batches) = (0, 0)
         while done < commands.count {
-            let last = min(commands.count, done + 1 + random.below(8))
+            let end: Int = done + 1 + random.below(8)
+            let last = min(commands.count, Self.isLarge(end) ? end + 1 : end)
             // Before the restarts that follow by chance, and with writes during the copy.
             try replica.defragment(if: batches % 8 == 5) { () throws(ReplicaFailure) in
                 try writer.write(done..<last, to: replica)
