@@ -109,10 +109,11 @@ struct CrashImages {
                     try tryOne(recording, writer, workload, choice)
                 }
             }
-            // As many by chance as bring the whole to what was asked for.
+            // As many by chance as bring the whole to what was asked for. No step of a commit
+            // goes without one.
             let left = max(0, imagesMax - tried)
             let rest = recording.count - recording.position + 1
-            for _ in 0..<(left + rest - 1) / rest {
+            for _ in 0..<max((left + rest - 1) / rest, recording.isInCommit ? 1 : 0) {
                 let choice = Choice(random: SeededRandom(seed: random.next()))
                 try tryOne(recording, writer, workload, choice)
             }
