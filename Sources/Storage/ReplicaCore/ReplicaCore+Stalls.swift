@@ -19,7 +19,9 @@ extension ReplicaCore {
 
     private func watchOwnLog() {
         let wasStalled: Bool = stalls.own.isStalled
-        stalls.own.observe(stalls.syncs, hasWork: raft?.hasUnsyncedWrites == true)
+        // A peer's snapshot waits for its mark in the log.
+        let hasWork: Bool = raft?.hasUnsyncedWrites == true || snapshots.installing != nil
+        stalls.own.observe(stalls.syncs, hasWork: hasWork)
         guard stalls.own.isStalled != wasStalled else { return }
         // The notice comes last, because the log file may be on the disk that hangs.
         if isOutForStall { leaveService(isStalled: true) }

@@ -91,7 +91,7 @@ public final class ReplicaCore {
         // The log may not have been told of the newest file.
         let newest = (try? opened.directory.snapshotIndexes())?.last ?? 0
         snapshots.markedIndex = max(opened.initial.snapshotIndex, newest)
-        snapshots.isLogCovered = opened.log.releasedIndex <= newest
+        snapshots.isLogCovered = max(opened.log.releasedIndex, opened.log.markedIndex) <= newest
         // Of each entry one at least.
         snapshots.changes = Int(
             opened.keyspace.appliedIndex - min(snapshots.markedIndex, opened.keyspace.appliedIndex))

@@ -125,6 +125,9 @@ public final class WriteAheadLog {
     /// The entry before the first that the oldest segment may hold: what comes before is released.
     public var releasedIndex: UInt64 { segments[0].previousIndex }
 
+    /// That of the newest mark. An installed one leaves a gap, although no segment is released.
+    public var markedIndex: UInt64 { snapshot.index }
+
     /// Adds hard state and entries. Entries are contiguous and begin at most one behind the last;
     /// an index that the log has already replaces that entry and all behind it.
     public func append(hardState: HardState? = nil, entries: [Entry]) throws(LogError) {

@@ -102,6 +102,24 @@ import WriteAheadLog
         #expect(fixture.environment.savedSnapshots == 1)
     }
 
+    @Test func `A start knows that no snapshot file stands behind the log's mark`() throws {
+        let scratch = TemporaryDirectory()
+        var settings: ReplicaSettings?
+        let first = try CoreFixture(voters: 1, in: scratch) { settings = $0 }
+        try first.step([first.write(put(1))])
+        let state = try #require(first.environment.keyspace).state
+        first.end()
+        let opened = try ReplicaOpening(#require(settings)).open()
+        try opened.log.mark(SnapshotMark(index: state.appliedIndex, term: state.appliedTerm))
+        try opened.log.sync()
+        opened.log.close()
+        opened.keyspace.stop()
+        let fixture = try CoreFixture(voters: 1, in: scratch)
+        defer { fixture.end() }
+        try fixture.tick(2)
+        #expect(fixture.environment.savedSnapshots == 1)
+    }
+
     /// The log does not know that its last entry is committed. The note does.
     private func killedFollower(in scratch: TemporaryDirectory) throws {
         let fixture = try CoreFixture(in: scratch)

@@ -72,7 +72,9 @@ final class SimulatedEnvironment: ReplicaEnvironment, @unchecked Sendable {
                 world.coverage.noteReached(.overwrittenEntry, times: 1)
             }
         }
-        if case .install(let mark) = work { installing = mark.index }
+        if case .install(let mark) = work {
+            (installing, replica.installedIndex) = (mark.index, mark.index)
+        }
         if world.options.hasPlantedBug, case .write(let write) = work {
             send(write.messages.filter(\.isAcknowledgement))
         }

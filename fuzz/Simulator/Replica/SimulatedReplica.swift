@@ -74,11 +74,15 @@ final class SimulatedReplica {
     var reliesOnPeers: Bool = false
     /// The entry before the first that its log may hold.
     var releasedIndex: UInt64 = 0
+    /// Of the last snapshot from a peer, which leaves a gap in the log.
+    var installedIndex: UInt64 = 0
     /// Whether a snapshot file and the log could take the keyspace's place.
     var canRebuild: Bool {
-        releasedIndex == 0
+        let installed: UInt64 = installedIndex <= durable.lastIndex ? installedIndex : 0
+        let first: UInt64 = max(releasedIndex, installed)
+        return first == 0
             || (try? directory.snapshotIndexes())?.contains {
-                releasedIndex <= $0 && $0 <= durable.lastIndex
+                first <= $0 && $0 <= durable.lastIndex
             } == true
     }
     /// The keyspace file that was damaged. What a rebuild puts in its place is another one.

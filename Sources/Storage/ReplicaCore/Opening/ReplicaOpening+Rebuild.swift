@@ -39,8 +39,8 @@ extension ReplicaOpening {
             }
             // Opening a log that begins later would only fill the memory with its entries.
             let span = try logSpan(behind: 0)
-            let skipped: UInt64 = span.map { (1 ..< .max).contains($0.previous) ? $0.last : 0 } ?? 0
-            if skipped == 0, try directory.readIdentity() != nil,
+            let skipped = span.flatMap { (1 ..< .max).contains($0.previous) ? $0 : nil }
+            if skipped == nil, try directory.readIdentity() != nil,
                 FileSystem.exists(directory.founders)
             {
                 let keyspace = try openKeyspace(isTrusted: false)
@@ -55,14 +55,14 @@ extension ReplicaOpening {
     }
 
     /// Nothing is left to build on: the peers' state, or the leader's who waits for a new member.
-    private func beginAnew(skipping last: UInt64) throws -> State {
+    private func beginAnew(skipping span: (previous: UInt64, last: UInt64)?) throws -> State {
         let hasPeers: Bool = try hasPeers(directory.notedMembers) || settings.members.count > 1
-        var (log, recovered) = try openLog(applied: last, 0, hasPeers: hasPeers)
+        var (log, recovered) = try openLog(applied: span?.last ?? 0, 0, hasPeers: hasPeers)
         if recovered.previousIndex != 0 {
             let failure = ReplicaFailure(
                 .corrupt,
                 "the keyspace cannot be rebuilt: the log in \(directory.log) begins after entry"
-                    + " \(last > 0 ? log.releasedIndex : recovered.previousIndex), and no"
+                    + " \(span?.previous ?? recovered.previousIndex), and no"
                     + " snapshot file reaches it")
             guard hasPeers else { throw failure }
             noteRepair("\(failure): rebuilding from the other replicas")
