@@ -166,7 +166,11 @@ class StartTests(unittest.TestCase):
         self.assertEqual((code, start["outcome"]), (0, "opens"))
         (self.replica / "keyspace").rename(self.data / "aside")
         (self.replica / "keyspace").symlink_to(self.data / "aside")
-        self.assertEqual(self.verify()[0], 1)
+        self.assertEqual(self.verify()[0], 0)
+        (self.replica / "keyspace/boot").write_text("damaged\nby the test\n")
+        done = run([MARTLET, "dump", str(self.replica), "verify"], check=False)
+        self.assertEqual(done.code, 1, done)
+        self.assertIn("a link or a mount point cannot be rebuilt", done.out)
 
     def test_replicas_that_do_not_fit_the_layout(self):
         cluster = self.enterContext(contextlib.closing(Cluster(nodes=0)))

@@ -87,6 +87,8 @@ final class SimulatedReplica {
     }
     /// The keyspace file that was damaged. What a rebuild puts in its place is another one.
     var rottenFile: UInt64?
+    /// Only peers can replace that file. It lasts through starts that set the file aside and fail.
+    var isKeyspaceLost: Bool = false
     /// What was done to it last.
     var rot: KeyspaceRot.Damage?
     /// The damage may be met by whoever reads the newest state.

@@ -23,16 +23,19 @@ extension Simulation {
         replica.settings.keyspace.onDamage = { world.value.damaged(number, epoch, $0) }
         // Before the opening, which may be the one read that goes wrong. What is left behind damage
         // can be rebuilt from nothing else while it lasts.
-        let isKeyspaceLost: Bool =
-            replica.rottenFile != nil && replica.reliesOnPeers && !replica.canRebuild
-            && replica.rottenFile == KeyspaceRot.identity(of: replica.keyspaceFile)
-        let isDamaged = replica.isDamaged || replica.hasLostTail || isKeyspaceLost
+        if replica.rottenFile != nil, replica.reliesOnPeers, !replica.canRebuild,
+            replica.rottenFile == KeyspaceRot.identity(of: replica.keyspaceFile)
+        {
+            replica.isKeyspaceLost = true
+        }
+        let isDamaged = replica.isDamaged || replica.hasLostTail || replica.isKeyspaceLost
         let opened: OpenedReplica
         do throws(ReplicaFailure) {
             opened = try ReplicaOpening(replica.settings).open()
         } catch {
             return ended(replica, replica.directory.noteDamage(of: error))
         }
+        replica.isKeyspaceLost = false
         try checkRecovered(opened, replica, isDamaged: isDamaged)
         let environment = SimulatedEnvironment(
             self, replica, opened.log, ownID: opened.memberID)
