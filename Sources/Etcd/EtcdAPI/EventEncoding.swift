@@ -26,7 +26,7 @@ package final class EventEncoding: @unchecked Sendable {
         if let known = recent.first(where: { $0.events.isSameArray(as: events) }) {
             return known.bytes
         }
-        let bytes = ByteBuffer(bytes: Event.watchResponseBytes(events))
+        let bytes = ByteBuffer(events)
         recent.add((events, bytes))
         if bytes.readableBytes > Self.keptBytesMax, !exchange(&isReleaseScheduled, with: true) {
             loop.scheduleTask(in: .seconds(1)) {
@@ -49,6 +49,14 @@ final class EventEncodings: Sendable {
             encodings[ObjectIdentifier(loop)] = encoding
             return encoding
         }
+    }
+}
+
+extension ByteBuffer {
+    /// The events as they stand in a `WatchResponse`, behind its other fields.
+    init(_ events: [Event]) {
+        self = ByteBufferAllocator().buffer(capacity: events.reduce(0) { $0 + $1.elementBytes })
+        unsafe Event.visitWatchResponse(events) { unsafe writeBytes($0) }
     }
 }
 

@@ -80,10 +80,10 @@ final class LargeCommitSender: @unchecked Sendable {
         while !rest.isEmpty {
             guard missing.events > 0 || beginMessage() else { return false }
             let some = Array(rest.prefix(missing.events))
-            let part: Bytes = Event.watchResponseBytes(some)
+            let part = ByteBuffer(some)
             rest.removeFirst(some.count)
             missing.events -= some.count
-            missing.bytes -= part.count
+            missing.bytes -= part.readableBytes
             guard missing.events > 0 ? missing.bytes > 0 : missing.bytes == 0 else {
                 interrupt()
                 return false

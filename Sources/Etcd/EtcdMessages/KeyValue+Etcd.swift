@@ -23,14 +23,6 @@ extension KeyValue: ProtobufEncodable, ProtobufDecodable {
     /// Bytes of the message as a field, whole.
     var elementBytes: Int { elementBytes(keyBytes: key.count, valueBytes: value.count) }
 
-    func write(as field: Int, in writer: inout MeasuredWriter) {
-        unsafe key.withUnsafeBytes { key in
-            unsafe begin(as: field, key: key, valueBytes: value.count, in: &writer)
-        }
-        unsafe value.withUnsafeBytes { unsafe writer.write(raw: $0) }
-        end(in: &writer)
-    }
-
     /// What stands before the value, with a key that `self` need not have.
     func begin(
         as field: Int, key: UnsafeRawBufferPointer, valueBytes: Int,
@@ -107,19 +99,39 @@ extension Event {
             + (previous?.elementBytes ?? 0)
     }
 
-    /// What the event takes of `watchResponseBytes`.
+    /// What the event takes of a `WatchResponse`.
     public var elementBytes: Int { ProtobufWriter.elementBytes(messageBytes) }
 
-    /// `events` as they stand in a `WatchResponse`, behind its other fields.
-    public static func watchResponseBytes(_ events: [Event]) -> Bytes {
-        let measure = events.reduce(0) { $0 + $1.elementBytes }
-        return Bytes.written(measure: measure) { writer in
+    /// Visits `events` in parts, as they stand in a `WatchResponse` behind its other fields. Each
+    /// value is a part of its own, so that the caller makes the only copy of it.
+    public static func visitWatchResponse(
+        _ events: [Event], _ visit: (UnsafeRawBufferPointer) -> Void
+    ) {
+        let measure: Int = events.reduce(0) {
+            $0 + $1.elementBytes - $1.keyValue.value.count - ($1.previous?.value.count ?? 0)
+        }
+        var visited: Int = 0
+        func flush(_ writer: borrowing MeasuredWriter) {
+            unsafe visit(UnsafeRawBufferPointer(rebasing: writer.written[visited...]))
+            visited = writer.count
+        }
+        func write(_ keyValue: KeyValue, as field: Int, in writer: inout MeasuredWriter) {
+            unsafe keyValue.key.withUnsafeBytes { key in
+                unsafe keyValue.begin(
+                    as: field, key: key, valueBytes: keyValue.value.count, in: &writer)
+            }
+            flush(writer)
+            unsafe keyValue.value.withUnsafeBytes(visit)
+            keyValue.end(in: &writer)
+        }
+        _ = Bytes.written(measure: measure) { writer in
             for event in events {
                 writer.beginElement(11, count: event.messageBytes)
                 writer.write(1, Int64(event.kind.rawValue))
-                event.keyValue.write(as: 2, in: &writer)
-                event.previous?.write(as: 3, in: &writer)
+                write(event.keyValue, as: 2, in: &writer)
+                if let previous = event.previous { write(previous, as: 3, in: &writer) }
             }
+            flush(writer)
         }
     }
 }

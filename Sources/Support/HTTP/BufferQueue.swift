@@ -16,20 +16,12 @@ struct BufferQueue {
         }
     }
 
-    /// Moves bytes of the oldest buffer into `target`; answers how many.
-    mutating func read(into target: UnsafeMutableRawBufferPointer) -> Int {
-        guard let buffer = first else { return 0 }
-        let count = min(target.count, buffer.readableBytes)
-        unsafe buffer.withUnsafeReadableBytes { source in
-            unsafe target.copyMemory(from: UnsafeRawBufferPointer(rebasing: source[..<count]))
-        }
-        if count < buffer.readableBytes {
-            first?.moveReaderIndex(forwardBy: count)
-        } else {
-            first = nil
-            if rest?.isEmpty == false { first = rest?.removeFirst() }
-        }
-        return count
+    /// Takes the oldest buffer, or as much of it as is allowed.
+    mutating func take(bytesMax: Int) -> ByteBuffer? {
+        guard let buffer: ByteBuffer = first else { return nil }
+        if bytesMax < buffer.readableBytes { return first?.readSlice(length: bytesMax) }
+        first = rest?.popFirst()
+        return buffer
     }
 
     mutating func removeAll() {

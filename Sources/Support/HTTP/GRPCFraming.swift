@@ -14,10 +14,17 @@ extension ByteBuffer {
     }
 }
 
-/// Cuts a stream of bytes into gRPC messages.
+/// Cuts a stream of bytes into gRPC messages. Each byte is copied once, into its message.
 public struct GRPCDeframer: Sendable {
+    private static let prefixBytes: Int = 5
+    /// A message gets at most so many times the room of what has come of it.
+    private static let growth: Int = 4
+
+    /// Bytes that are in no message yet.
     private var pending = ByteBuffer()
-    private var isBorrowed = false
+    /// The prefix of the message that is being gathered.
+    private var prefix: (isCompressed: Bool, length: Int)?
+    private var message: Bytes = []
     private let messageBytesMax: Int
 
     public init(messageBytesMax: Int) {
@@ -25,25 +32,18 @@ public struct GRPCDeframer: Sendable {
     }
 
     /// Whether part of a message waits for the rest.
-    var isInsideMessage: Bool { pending.readableBytes > 0 }
+    var isInsideMessage: Bool { heldBytes > 0 }
     /// Of that part.
-    var heldBytes: Int { pending.readableBytes }
+    var heldBytes: Int {
+        pending.readableBytes + (prefix == nil ? 0 : Self.prefixBytes + message.count)
+    }
 
     public mutating func append(_ bytes: ByteBuffer) {
         if pending.readableBytes == 0 {
             pending = bytes
-            isBorrowed = true
         } else {
             pending.writeImmutableBuffer(bytes)
         }
-    }
-
-    /// A part of a message waits for the rest in memory of its own: `append` may have been given a
-    /// part of a larger buffer.
-    private mutating func keep() {
-        guard isBorrowed, pending.readableBytes > 0 else { return }
-        pending = ByteBuffer(bytes: pending.readableBytesView)
-        isBorrowed = false
     }
 
     /// The next whole message, or nil until more bytes come.
@@ -52,11 +52,31 @@ public struct GRPCDeframer: Sendable {
     public mutating func next(
         encoding: @autoclosure () -> String? = nil
     ) throws(GRPCStatus) -> Bytes? {
+        if prefix == nil { prefix = try readPrefix() }
+        guard let (isCompressed, length) = prefix else { return nil }
+        let count: Int = min(length - message.count, pending.readableBytes)
+        if message.count + count > message.capacity {
+            message.reserveCapacity(min(length, Self.growth * (message.count + count)))
+        }
+        unsafe pending.readWithUnsafeReadableBytes { raw in
+            unsafe message.append(contentsOf: UnsafeRawBufferPointer(rebasing: raw[..<count]))
+            return count
+        }
+        if pending.readableBytes == 0 { pending = ByteBuffer() }
+        guard message.count == length else { return nil }
+        prefix = nil
+        let whole: Bytes = exchange(&message, with: [])
+        guard isCompressed else { return whole }
+        return try GRPCCompression.inflate(whole, encoding: encoding(), bytesMax: messageBytesMax)
+    }
+
+    private mutating func readPrefix() throws(GRPCStatus) -> (isCompressed: Bool, length: Int)? {
         guard
             let compressed: UInt8 = pending.getInteger(at: pending.readerIndex),
             let length: UInt32 = pending.getInteger(at: pending.readerIndex + 1)
         else {
-            keep()
+            // `append` may have been given a part of a larger buffer, which should not stay.
+            if pending.readableBytes > 0 { pending = ByteBuffer(bytes: pending.readableBytesView) }
             return nil
         }
         guard compressed <= 1 else {
@@ -68,21 +88,7 @@ public struct GRPCDeframer: Sendable {
                 .resourceExhausted,
                 "grpc: received message larger than max (\(length) vs. \(messageBytesMax))")
         }
-        guard pending.readableBytes >= 5 + Int(length) else {
-            keep()
-            return nil
-        }
-        pending.moveReaderIndex(forwardBy: 5)
-        let message = pending.readBytes(length: Int(length)) ?? []
-        if pending.readableBytes == 0 {
-            pending = ByteBuffer()
-        } else if pending.readerIndex > 256 * 1024 {
-            pending.discardReadBytes()
-        }
-        guard compressed == 0 else {
-            return try GRPCCompression.inflate(
-                message, encoding: encoding(), bytesMax: messageBytesMax)
-        }
-        return message
+        pending.moveReaderIndex(forwardBy: Self.prefixBytes)
+        return (compressed == 1, Int(length))
     }
 }

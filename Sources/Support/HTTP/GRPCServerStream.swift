@@ -79,7 +79,7 @@ public final class GRPCServerStream: @unchecked Sendable {
         stream.send(buffer)
     }
 
-    package func send(part: Bytes) { stream.send(ByteBuffer(bytes: part)) }
+    package func send(part: ByteBuffer) { stream.send(part) }
 
     /// Runs `work` on the event loop, never before this returns; many calls cost one wake-up.
     package func later(_ work: @escaping @Sendable () -> Void) {

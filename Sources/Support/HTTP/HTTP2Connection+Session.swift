@@ -216,17 +216,19 @@ extension HTTP2Connection: HTTP2SessionDelegate {
         if errorCode != HTTP2ErrorCode.none, !isGoingAway { complain("HTTP/2 error \(errorCode)") }
     }
 
-    func read(
-        stream id: Int32, into target: UnsafeMutableRawBufferPointer
-    ) -> HTTP2Session.ReadResult {
-        guard let stream = stream(id) else {
-            return HTTP2Session.ReadResult(count: 0, isEnd: true)
-        }
+    func offer(stream id: Int32, bytesMax: Int) -> HTTP2Session.Offer {
+        guard let stream = stream(id) else { return HTTP2Session.Offer(count: 0, isEnd: true) }
         stream.loopHasFlushedHead = true
-        let result = unsafe stream.loopRead(into: target)
-        bufferedBytes -= result.count
+        let offer: HTTP2Session.Offer = stream.loopOffer(bytesMax: bytesMax)
+        if offer.count == 0 { noteWritable(stream) }
+        return offer
+    }
+
+    func move(stream id: Int32, _ count: Int, to output: inout HTTP2Output) {
+        guard let stream = stream(id) else { preconditionFailure("stream \(id) has just offered") }
+        stream.loopMove(count, to: &output)
+        bufferedBytes -= count
         noteWritable(stream)
-        return result
     }
 }
 

@@ -213,13 +213,10 @@ final class HTTP2Connection: ChannelInboundHandler, @unchecked Sendable {
         if context.channel.isWritable { blockedSince = nil }
         var more = true
         while more, context.channel.isWritable, !isClosed, service?.pass?.isMuted != true {
-            var out = context.channel.allocator.buffer(capacity: 4096)
-            more = session.produce(
-                into: &out, bytesMax: limits.writeBytesMax, expectedBytes: bufferedBytes + 256)
-            if out.readableBytes > 0 {
-                context.writeAndFlush(wrapOutboundOut(out), promise: nil)
-            }
-            if !more { more = tellWritable() }
+            let output: HTTP2Output = session.produce(bytesMax: limits.writeBytesMax)
+            output.forEach { context.write(wrapOutboundOut($0), promise: nil) }
+            if output.count > 0 { context.flush() }
+            more = output.count >= limits.writeBytesMax || tellWritable()
         }
         blockedSince = context.channel.isWritable ? nil : blockedSince ?? .now()
         isFlushing = false

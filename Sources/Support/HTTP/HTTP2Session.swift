@@ -1,3 +1,4 @@
+import Basics
 import CNGHTTP2
 import NIOCore
 
@@ -17,8 +18,9 @@ protocol HTTP2SessionDelegate: AnyObject {
     func idleFrameReceived(cost: UInt64)
     /// The peer broke the protocol, and has been told so; the connection ends.
     func sentGoAway(errorCode: UInt32)
-    /// Copies bytes to send into `target`.
-    func read(stream: Int32, into target: UnsafeMutableRawBufferPointer) -> HTTP2Session.ReadResult
+    func offer(stream: Int32, bytesMax: Int) -> HTTP2Session.Offer
+    /// Follows at once on an offer of so many bytes.
+    func move(stream: Int32, _ count: Int, to output: inout HTTP2Output)
 }
 
 /// An nghttp2 session: frames, HPACK and flow control, without IO. One event loop.
@@ -27,7 +29,8 @@ protocol HTTP2SessionDelegate: AnyObject {
 @safe final class HTTP2Session {
     enum Role { case server, client }
 
-    struct ReadResult {
+    /// What a stream has for its next DATA frame.
+    struct Offer {
         var count: Int
         /// No bytes now; `resume` says when there are.
         var isDeferred = false
@@ -36,7 +39,8 @@ protocol HTTP2SessionDelegate: AnyObject {
     }
 
     /// The largest frame that nghttp2 sends, with its header.
-    static let frameBytes = 16 * 1024 + 9
+    static let frameBytes = 16 * 1024 + frameHeaderBytes
+    private static let frameHeaderBytes: Int = 9
 
     private var session: OpaquePointer?
     /// The delegate owns the session, and calls `destroy` before it goes.
@@ -50,6 +54,9 @@ protocol HTTP2SessionDelegate: AnyObject {
     private var isDestroyed = false
     /// What is being received, and where its bytes are.
     private var input: (buffer: ByteBuffer, bytes: UnsafeRawBufferPointer)?
+    /// What is being produced, and how much that should be.
+    private var output = HTTP2Output()
+    private var outputBytesMax: Int = 0
 
     init(role: Role, limits: HTTPLimits, delegate: any HTTP2SessionDelegate) {
         unsafe self.delegate = delegate
@@ -133,22 +140,18 @@ protocol HTTP2SessionDelegate: AnyObject {
         return buffer.getSlice(at: buffer.readerIndex + offset, length: part.count)
     }
 
-    /// Appends frames to `out` until about `bytesMax` are there. True if more may be waiting.
-    ///
-    /// - Parameter expectedBytes: room that is made at once when a large frame does not fit.
-    func produce(into out: inout ByteBuffer, bytesMax: Int, expectedBytes: Int) -> Bool {
+    /// The frames that wait. Once they reach `bytesMax`, more may be left.
+    func produce(bytesMax: Int) -> HTTP2Output {
         depth += 1
         defer { leave() }
-        while !isDestroyed, out.readableBytes < bytesMax {
+        outputBytesMax = bytesMax
+        while !isDestroyed, output.count < bytesMax {
             var start: UnsafePointer<UInt8>?
             let count = unsafe nghttp2_session_mem_send(session, &start)
-            if count <= 0 { return false }
-            if count > Self.frameBytes / 2, count > out.writableBytes {
-                out.reserveCapacity(min(expectedBytes, bytesMax + Self.frameBytes))
-            }
-            unsafe out.writeBytes(UnsafeBufferPointer(start: start, count: count))
+            if count <= 0 { break }
+            unsafe output.write(UnsafeRawBufferPointer(start: start, count: count))
         }
-        return !isDestroyed
+        return exchange(&output, with: HTTP2Output())
     }
 
     private func leave() {
@@ -284,21 +287,25 @@ extension HTTP2Session {
     /// nghttp2 pulls the bytes of a stream through this.
     private static var provider: nghttp2_data_provider {
         var provider = unsafe nghttp2_data_provider()
-        unsafe provider.read_callback = { _, stream, start, length, flags, _, user in
-            guard let start = unsafe start, let flags = unsafe flags, let user = unsafe user else {
-                return 0
-            }
-            return unsafe owner(user).read(stream, start, length, flags)
+        unsafe provider.read_callback = { _, stream, _, length, flags, _, user in
+            guard let flags = unsafe flags, let user = unsafe user else { return 0 }
+            return unsafe owner(user).offer(stream, length, flags)
         }
         return unsafe provider
     }
 
-    private func read(
-        _ stream: Int32, _ start: UnsafeMutablePointer<UInt8>, _ length: Int,
-        _ flags: UnsafeMutablePointer<UInt32>
+    /// nghttp2 goes from one DATA frame to the next by itself, until this asks for a pause.
+    fileprivate func sendData(_ frame: nghttp2_frame_hd, header: UnsafePointer<UInt8>) -> Int32 {
+        unsafe output.write(UnsafeRawBufferPointer(start: header, count: Self.frameHeaderBytes))
+        unsafe delegate.move(stream: frame.stream_id, frame.length, to: &output)
+        return output.count < outputBytesMax ? 0 : NGHTTP2_ERR_PAUSE.rawValue
+    }
+
+    private func offer(
+        _ stream: Int32, _ length: Int, _ flags: UnsafeMutablePointer<UInt32>
     ) -> Int {
-        let buffer = unsafe UnsafeMutableRawBufferPointer(start: start, count: length)
-        let result = unsafe delegate.read(stream: stream, into: buffer)
+        let result: Offer = unsafe delegate.offer(stream: stream, bytesMax: length)
+        if result.count > 0 { unsafe flags.pointee |= NGHTTP2_DATA_FLAG_NO_COPY.rawValue }
         if result.isDeferred { return Int(NGHTTP2_ERR_DEFERRED.rawValue) }
         guard result.isEnd else { return result.count }
         unsafe flags.pointee |= NGHTTP2_DATA_FLAG_EOF.rawValue
@@ -340,6 +347,13 @@ private func setHTTP2Callbacks(_ callbacks: OpaquePointer?) {
         unsafe owner(user).target.data(
             stream: stream, UnsafeRawBufferPointer(start: start, count: count))
         return 0
+    }
+    unsafe nghttp2_session_callbacks_set_send_data_callback(callbacks) {
+        _, frame, header, _, _, user in
+        guard let frame = unsafe frame, let header = unsafe header, let user = unsafe user else {
+            return NGHTTP2_ERR_CALLBACK_FAILURE.rawValue
+        }
+        return unsafe owner(user).sendData(frame.pointee.hd, header: header)
     }
     unsafe nghttp2_session_callbacks_set_on_stream_close_callback(callbacks) {
         _, stream, errorCode, user in

@@ -108,27 +108,28 @@ final class HTTP2Stream: HTTPServerStream, HTTPClientStream, @unchecked Sendable
         buffered.wrappingSubtract(count, ordering: .relaxed)
     }
 
-    /// Moves queued bytes into nghttp2's frame.
-    func loopRead(into target: UnsafeMutableRawBufferPointer) -> HTTP2Session.ReadResult {
+    /// Tells what the next frame can carry.
+    func loopOffer(bytesMax: Int) -> HTTP2Session.Offer {
         assertOwner(eventLoop.inEventLoop)
-        var copied = 0
-        while copied < target.count, !loopQueue.isEmpty {
-            unsafe copied += loopQueue.read(
-                into: UnsafeMutableRawBufferPointer(rebasing: target[copied...]))
+        let count: Int = min(bytesMax, loopQueuedBytes)
+        if count == loopQueuedBytes, loopIsEnded {
+            return HTTP2Session.Offer(count: count, isEnd: true, trailers: loopTrailers)
         }
-        if copied > 0 {
-            loopQueuedBytes -= copied
-            subtractBuffered(copied)
-            if !loopQueue.isEmpty { loopLastProgress = .now() }
+        if count == 0 { loopIsDeferred = true }
+        return HTTP2Session.Offer(count: count, isDeferred: count == 0)
+    }
+
+    /// Hands over the bytes that it has offered.
+    func loopMove(_ count: Int, to output: inout HTTP2Output) {
+        assertOwner(eventLoop.inEventLoop)
+        let end: Int = output.count + count
+        while output.count < end, let part = loopQueue.take(bytesMax: end - output.count) {
+            output.write(part)
         }
-        if loopQueue.isEmpty, loopIsEnded {
-            return HTTP2Session.ReadResult(count: copied, isEnd: true, trailers: loopTrailers)
-        }
-        guard copied > 0 else {
-            loopIsDeferred = true
-            return HTTP2Session.ReadResult(count: 0, isDeferred: true)
-        }
-        return HTTP2Session.ReadResult(count: copied)
+        precondition(output.count == end, "a frame has the bytes that were offered for it")
+        loopQueuedBytes -= count
+        subtractBuffered(count)
+        if !loopQueue.isEmpty { loopLastProgress = .now() }
     }
 
     /// Drops what waits to be sent.

@@ -50,9 +50,10 @@ struct EtcdMessagesTests {
             Event(kind: .delete, keyValue: deleted, previous: state),
         ]
         var response = WatchStreamResponse(header: ResponseHeader(), watchID: 7)
-        let head = response.protobufBytes
+        var parts = response.protobufBytes
+        unsafe Event.visitWatchResponse(events) { unsafe parts += $0 }
         response.events = events
-        #expect(head + Event.watchResponseBytes(events) == response.protobufBytes)
+        #expect(parts == response.protobufBytes)
     }
 
     @Test func `Requests come back as they went`() throws {
