@@ -22,10 +22,13 @@ final class GatewayStream: HTTPServerStream {
     private let client: any HTTPServerStream
     private let route: GatewayRoute
     private let state = Locked(State())
+    /// Of a stream.
+    private let lines: Locked<GatewayLines>
 
     init(_ client: any HTTPServerStream, _ route: GatewayRoute) {
         self.client = client
         self.route = route
+        lines = Locked(GatewayLines(route))
     }
 
     deinit { client.budget?.give(state.withLock { $0.chargedBytes }) }
@@ -41,29 +44,23 @@ final class GatewayStream: HTTPServerStream {
     func sendHead(status: Int, headers: HTTPHeaders) {}
 
     func send(_ bytes: ByteBuffer) {
-        let (messages, isFirst) = state.withLock { state -> ([Bytes], Bool) in
-            guard route.flow == .stream || charge(bytes.readableBytes, &state) else {
-                return ([], false)
-            }
+        guard route.flow == .unary else { return sendLines(of: bytes) }
+        state.withLock { state in
+            guard charge(bytes.readableBytes, &state) else { return }
             state.deframer.append(bytes)
-            var messages: [Bytes] = []
-            while let message = try? state.deframer.next() { messages.append(message) }
-            guard route.flow == .stream else {
-                // Answered at the end, when it is known to be the answer.
-                state.answer = messages.first ?? state.answer
-                return ([], false)
-            }
-            defer { state.hasHead = state.hasHead || !messages.isEmpty }
-            return (messages, !state.hasHead && !messages.isEmpty)
+            // Answered at the end, when it is known to be the answer.
+            while let message = try? state.deframer.next() { state.answer = message }
         }
-        if isFirst { client.sendHead(status: 200, headers: gatewayHeaders) }
-        for message in messages {
-            do {
-                send(["result": try ProtobufToJSON().decode(message, as: route.response)])
-            } catch {
-                send(Self.streamError(GRPCStatus(.internalError, "\(error)")))
-            }
+    }
+
+    private func sendLines(of bytes: ByteBuffer) {
+        // Only a message of our own that does not decode fails.
+        guard let text: Bytes = lines.withLock({ try? $0.add(bytes) }) else { return reset() }
+        guard !text.isEmpty else { return }
+        if !state.withLock({ exchange(&$0.hasHead, with: true) }) {
+            client.sendHead(status: 200, headers: gatewayHeaders)
         }
+        client.send(ByteBuffer(bytes: text))
     }
 
     private func charge(_ bytes: Int, _ state: inout State) -> Bool {
@@ -90,6 +87,8 @@ final class GatewayStream: HTTPServerStream {
     /// Ends a call that never reached its method, failed there, or was a stream.
     func fail(_ status: GRPCStatus) {
         guard route.flow == .stream else { return client.answer(status.httpStatus, status.json) }
+        // Half a line must not pass for the end of a stream.
+        guard !lines.withLock({ $0.isInsideLine }) else { return reset() }
         let hasHead = state.withLock { state in
             defer { state.hasHead = true }
             return state.hasHead
