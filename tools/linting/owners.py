@@ -10,7 +10,7 @@ UNCHECKED_TYPE = re.compile(
 ASSERTION = re.compile(
     r"\bassertOwner\((?!\s*true\s*\))|\.assert(?:Current|Begun)\(\)|\buse\.begin\(\)"
     r"|\bdispatchPrecondition\(")
-EXCLUSIVE_USE = re.compile(r"\blet (\w+): ExclusiveUse\b")
+EXCLUSIVE_USE = re.compile(r"\blet (\w+)(?::| =) ExclusiveUse\b")
 MUTABLE_FIELD = re.compile(r"nonisolated\(unsafe\)(?: \w+)* var (?!active: \w*Mutant\?)")
 
 

@@ -119,14 +119,14 @@ public final class KeyspaceInspector {
             _ = try changes(view, of: range.start, after: last, take)
             return
         }
-        let history = unsafe try view.cursor(view.tables.history)
+        var history = unsafe try view.cursor(view.tables.history)
         let bound = try ScanBound(range)
         // Other long keys share their lower bound with the last one, and may stand before it.
         let low =
             if let last { try unsafe KeyName.with(last.key) { raw in unsafe Bytes(raw) } } else {
                 try unsafe KeyName.withLowerBound(range.start) { raw in unsafe Bytes(raw) }
             }
-        var next = unsafe try view.seek(low, history)
+        var next = unsafe try view.seek(low, &history)
         while let found = unsafe next {
             guard let name = unsafe HistoryKey.name(of: found.key).map({ unsafe Bytes($0) }) else {
                 throw unsafe KeyspaceError(damaged: .history, found.key, "not a key of history")
@@ -136,7 +136,7 @@ public final class KeyspaceInspector {
                 unsafe try view.key(ofName: raw)
             }
             guard try changes(view, of: key, after: last, take) else { return }
-            unsafe next = try view.firstChange(behind: name, history)
+            unsafe next = try view.firstChange(behind: name, &history)
         }
     }
 

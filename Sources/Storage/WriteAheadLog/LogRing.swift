@@ -20,7 +20,7 @@ import CRing
     private let ring: OpaquePointer
     /// The disk reads from here until the write has ended.
     private let buffer: UnsafeMutableRawBufferPointer
-    private let owner: OwningThread = OwningThread()
+    private let owner = OwningThread()
     private var bytesInFlight: Int?
     /// False once a write was refused, or has ended short or with an error.
     public private(set) var isUsable: Bool = true

@@ -84,6 +84,26 @@ extension SeededRandom {
         return file.find(Bytes("state".utf8), in: tree)?[4]
     }
 
+    @Test(arguments: UInt64(0)..<100)
+    func aBaseInPartsGivesTheSameValue(seed: UInt64) throws {
+        var random = SeededRandom(seed: seed)
+        let base = random.noise(1 + random.below(3000), letters: 256)
+        // Runs of the base that overlap, repeat and go back.
+        let target = (0..<random.below(8)).flatMap { _ in
+            base.dropFirst(random.below(base.count)).prefix(random.below(900)) + [7]
+        }
+        let delta = try #require(ByteDelta.make(target, from: base, bytesMax: .max))
+        var builder = try #require(DeltaBuilder(delta, baseBytes: base.count, count: target.count))
+        var rest = base[...]
+        while !rest.isEmpty {
+            #expect(builder.value == nil)
+            let part = rest.prefix(random.below(400))
+            unsafe part.withUnsafeBytes { unsafe builder.take($0) }
+            rest.removeFirst(part.count)
+        }
+        #expect(builder.value == target)
+    }
+
     @Test func instructionsGiveTheValueBackAndCostWhatChanged() throws {
         var random = SeededRandom(seed: 2)
         for round in 0..<600 {

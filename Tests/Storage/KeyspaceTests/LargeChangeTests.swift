@@ -111,6 +111,27 @@ import Testing
         #expect(count > 50)
     }
 
+    /// Either the changes that a step reads are large, or those that it erases.
+    @Test(arguments: [true, false])
+    func `A step of a compaction takes few large records`(areDeleted: Bool) throws {
+        let fixture = try Fixture()
+        let value = String(repeating: "x", count: 200_000)
+        for number in 0..<20 { try fixture.put("k\(number)", value) }
+        if areDeleted {
+            _ = try fixture.compact(fixture.keyspace.revision).get()
+            while try fixture.keyspace.compactStep() {}
+            for number in 0..<20 { try fixture.delete("k\(number)") }
+        }
+        try fixture.put("last", "")
+        let before = fixture.keyspace.fileUsage().bytesInUse
+        _ = try fixture.compact(fixture.keyspace.revision).get()
+        var steps = 1
+        while try fixture.keyspace.compactStep(records: 50) { steps += 1 }
+        #expect((8...12).contains(steps))
+        #expect((fixture.keyspace.fileUsage().bytesInUse < before / 10) == areDeleted)
+        try ScrubberTests.scrub(fixture.keyspace)
+    }
+
     @Test func `The changes of other keys do not divide the history of one key`() throws {
         let fixture = try Fixture()
         try fixture.put("a", "1")

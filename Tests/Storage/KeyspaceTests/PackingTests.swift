@@ -178,6 +178,28 @@ import Testing
         #expect(try nodes("packed", fixture).map { $0.key[7] } == [2, 4])
     }
 
+    @Test(arguments: [false, true])
+    func packingWaitsForTheEndOfABurstAndDeltasDoNot(makesDeltas: Bool) throws {
+        let fixture = try Fixture {
+            $0.packing = .eager
+            $0.packing.burstBytes = 1000
+            $0.servesHistoryOnCaller = true
+            if !makesDeltas { $0.packing.deltas = DeltaRules() }
+        }
+        let value = String(repeating: "text", count: 3000)
+        for number in 0..<40 {
+            try fixture.put("/registry/a", value + "\(number)")
+            #expect(try fixture.keyspace.packStep())
+        }
+        try fixture.keyspace.sync()
+        #expect(try nodes("packed", fixture).isEmpty)
+        #expect(try format(fixture) == (makesDeltas ? 6 : 4))
+        // No further write is needed to take the packing up again.
+        while try fixture.keyspace.packStep() {}
+        fixture.keyspace.stop()
+        #expect(try nodes("packed", fixture).count > 30)
+    }
+
     @Test func aSnapshotThatBeganBeforeThePackingIsWhole() throws {
         let fixture = try filled()
         let expected = try snapshot(fixture)

@@ -58,7 +58,7 @@ private typealias Table = [Bytes: Bytes]
 
     private func expect(_ view: LayeredView, _ model: Table, _ random: inout SeededRandom) throws {
         let keys = model.keys.sorted { $0.lexicographicallyPrecedes($1) }
-        let cursor = unsafe try view.cursor(table)
+        var cursor = unsafe try view.cursor(table)
         func walk(from first: Cursor.Entry?) throws -> [Bytes] {
             var (found, next) = unsafe ([Bytes](), first)
             while let entry = unsafe next {

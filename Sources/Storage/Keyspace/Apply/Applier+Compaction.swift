@@ -20,57 +20,71 @@ extension Applier {
         return .success(revision)
     }
 
+    /// What one change makes superfluous.
     private struct Doomed {
-        var records: [RecordPosition] = []
-        /// Keys whose entries in history go, up to a position.
-        var history: [(key: Bytes, before: RecordPosition)] = []
+        var change: RecordPosition
+        var previous: RecordPosition?
+        var isItself: Bool = false
+        /// The entries of its key in history, up to a position.
+        var history: (key: Bytes, before: RecordPosition)?
     }
 
     /// Looks at `count` records at most, and at none behind a revision: each of them makes only
-    /// older ones superfluous, or itself.
-    mutating func removeCompacted(records count: Int, through last: Int64) throws(KeyspaceError) {
+    /// older ones superfluous, or itself. It also ends after the record with which it has read or
+    /// erased `chunksMax` chunks.
+    mutating func removeCompacted(
+        records count: Int, chunksMax: Int, through last: Int64
+    ) throws(KeyspaceError) {
         guard stored.isCompacting, count > 0 else { return }
-        let doomed = try findCompacted(count, through: last)
-        for item in doomed.history { try eraseHistory(of: item.key, before: item.before) }
-        for position in doomed.records {
-            try eraseRecord(at: position)
-            if Mutant.isOn(.hashFollowsCompaction) { stored.contentHash &-= 1 }
+        let (found, rest) = try findCompacted(count, chunksMax: chunksMax, through: last)
+        var erased: Int = 0
+        for doomed in found {
+            guard erased < chunksMax else {
+                stored.compactScan = doomed.change
+                return
+            }
+            if let (key, before) = doomed.history { try eraseHistory(of: key, before: before) }
+            if let previous = doomed.previous { erased += try eraseRecord(at: previous) }
+            if doomed.isItself { erased += try eraseRecord(at: doomed.change) }
+            if Mutant.isOn(.hashFollowsCompaction), erased > 0 { stored.contentHash &-= 1 }
         }
+        let target: Int64 = stored.state.compactRevision
+        stored.compactScan = rest ?? RecordPosition(revision: target, sub: 0)
+        if rest == nil { stored.compactDone = target }
     }
 
-    /// Moves the scan on, and answers what it found to be superfluous.
-    private mutating func findCompacted(
-        _ count: Int, through last: Int64
-    ) throws(KeyspaceError) -> Doomed {
+    /// Answers what is superfluous, and where the scan goes on unless it has come to its end.
+    private func findCompacted(
+        _ count: Int, chunksMax: Int, through last: Int64
+    ) throws(KeyspaceError) -> (found: [Doomed], rest: RecordPosition?) {
         let target = stored.state.compactRevision
-        var doomed = Doomed()
+        var found: [Doomed] = []
         let view = view
         var walk = try RecordWalk(view, from: stored.compactScan)
-        var seen = 0
+        var chunks: Int = 0
         while let record = unsafe try walk.next()?.record, record.position.revision <= target {
             let position = record.position
-            if seen == count || position.revision > last {
-                stored.compactScan = position
-                return doomed
+            if found.count == count || chunks >= chunksMax || position.revision > last {
+                return (found, position)
             }
-            seen += 1
+            chunks += RecordHeader.chunks(ofContentBytes: record.header.contentBytes)
+            var doomed = Doomed(change: position)
             let previous = record.header.previous
             // Only an etcd transaction that puts and deletes a key in two nested transactions
             // changes it twice on one revision.
-            if previous != .none, previous.revision < target { doomed.records.append(previous) }
+            if previous != .none, previous.revision < target { doomed.previous = previous }
             let isPast = position.revision < target || Mutant.isOn(.compactionDropsDeletion)
             if record.header.isDelete, isPast {
-                doomed.records.append(position)
-                doomed.history.append((record.key, before: position.next))
+                doomed.isItself = true
+                doomed.history = (record.key, before: position.next)
             } else if record.header.isInHistory, previous != .none {
                 // Until now an older entry stood for the key, though its record was gone. A put on
                 // the compact revision itself stays, and its entry with it.
                 let isGone = previous.revision < target
-                doomed.history.append((record.key, before: isGone ? position : previous))
+                doomed.history = (record.key, before: isGone ? position : previous)
             }
+            found.append(doomed)
         }
-        stored.compactScan = RecordPosition(revision: target, sub: 0)
-        stored.compactDone = target
-        return doomed
+        return (found, nil)
     }
 }

@@ -103,8 +103,8 @@ extension Applier {
 
     /// With the last change of a long key its entries go.
     private func removeLongKey(_ key: Bytes) throws(KeyspaceError) {
-        let cursor = unsafe try view.cursor(tables.history)
-        let rest = unsafe try view.latest(key, upTo: Int64.max, cursor)
+        var cursor = unsafe try view.cursor(tables.history)
+        let rest = unsafe try view.latest(key, upTo: Int64.max, &cursor)
         guard rest == nil else { return }
         try unsafe KeyName.with(key) { name throws(KeyspaceError) in
             for number in 0..<LongKeyChunk.count(ofKeyBytes: key.count) {
@@ -185,11 +185,11 @@ extension Applier {
     /// Removes the entries that history has of a key before a position.
     func eraseHistory(of key: Bytes, before position: RecordPosition) throws(KeyspaceError) {
         let view = view
-        let history = unsafe try view.cursor(tables.history)
+        var history = unsafe try view.cursor(tables.history)
         while true {
             let old = try unsafe HistoryKey.with(key, position) {
                 raw throws(KeyspaceError) -> IndexEntry? in
-                unsafe try view.changes(about: raw, history).before
+                unsafe try view.changes(about: raw, &history).before
             }
             guard let old else { break }
             try unsafe HistoryKey.with(key, old.position) { raw throws(KeyspaceError) in
@@ -199,24 +199,24 @@ extension Applier {
         if KeyName.isLong(key) { try removeLongKey(key) }
     }
 
-    /// Removes a record; nothing happens when it is gone already.
-    mutating func eraseRecord(at position: RecordPosition) throws(KeyspaceError) {
-        guard try !eraseChunks(at: position, isDelta: false), stored.hasDeltas,
-            let header: RecordHeader = try view.header(at: position),
-            try eraseChunks(at: position, isDelta: true)
-        else { return }
+    /// Removes a record, and returns the number of its chunks; 0 when it is gone already.
+    mutating func eraseRecord(at position: RecordPosition) throws(KeyspaceError) -> Int {
+        let full: Int = try eraseChunks(at: position, isDelta: false)
+        guard full == 0, stored.hasDeltas, let header: RecordHeader = try view.header(at: position)
+        else { return full }
         stored.replacedBytes = stored.replacedBytes.saturatingSubtract(header.fullBytes)
+        return try eraseChunks(at: position, isDelta: true)
     }
 
-    /// Removes one form of a record, and returns whether it was there.
-    func eraseChunks(at position: RecordPosition, isDelta: Bool) throws(KeyspaceError) -> Bool {
+    /// Removes one form of a record, and returns the number of its chunks.
+    func eraseChunks(at position: RecordPosition, isDelta: Bool) throws(KeyspaceError) -> Int {
         var chunk: UInt32 = 0
         while unsafe try withRaw(
             of: RecordKey(position, chunk: chunk, isDelta: isDelta), eraseChunk)
         {
             chunk += 1
         }
-        return chunk > 0
+        return Int(chunk)
     }
 
     private func eraseChunk(_ key: UnsafeRawBufferPointer) throws(KeyspaceError) -> Bool {

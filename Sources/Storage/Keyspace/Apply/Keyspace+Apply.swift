@@ -5,6 +5,9 @@ extension Keyspace {
     /// Of a batch's changes, so many make a compaction go faster, whose findings take memory.
     private static let compactingChangesMax: Int = 16_384
 
+    /// For each record that a step of a compaction may take, it may take so many chunks.
+    private static let chunksPerRecord: Int = 2
+
     /// Applies committed entries in order, as one change of the tables. Entries up to the
     /// applied index are skipped and answer `none`; a gap is a programming error. After an
     /// error nothing of the batch took effect.
@@ -33,8 +36,11 @@ extension Keyspace {
             guard let removable else { return }
             // Twice what was written, so that a compaction ends however much is written beside it.
             let written = min(applier.events.count, Self.compactingChangesMax)
+            let records: Int = max(options.compactionRecordsPerApply, 2 * written)
+            let chunks: Int = RecordHeader.chunks(ofContentBytes: applier.events.putBytes)
             try applier.removeCompacted(
-                records: max(options.compactionRecordsPerApply, 2 * written), through: removable)
+                records: records, chunksMax: Self.chunksPerRecord * records + 2 * chunks,
+                through: removable)
         }
         return results
     }
@@ -53,7 +59,8 @@ extension Keyspace {
         defer { readers.endRemoval() }
         guard before.compactScan.revision <= removable else { return false }
         try change { applier throws(KeyspaceError) in
-            try applier.removeCompacted(records: records, through: removable)
+            try applier.removeCompacted(
+                records: records, chunksMax: Self.chunksPerRecord * records, through: removable)
         }
         return stored.withLock { $0.isCompacting && $0.compactScan.revision <= removable }
     }
@@ -119,6 +126,7 @@ extension Keyspace {
         appliedNote.withLock {
             $0?.store(index: after.state.appliedIndex, term: after.state.appliedTerm)
         }
+        packer.notePuts(bytes: applier.events.putBytes)
         if applier.largestUpdateBytes >= options.packing.deltas.valueBytesMin {
             packer.noteLargeUpdate(at: after.state.revision)
         }

@@ -38,12 +38,15 @@ extension Applier {
                 // The guard fails, so no put takes place.
                 return try apply(command.replacing([]))
             }
-            let base: Bytes = entry.valueBytes > 0 ? try view.value(of: entry) : []
-            guard let value: Bytes = delta.applied(to: base) else {
-                return command.refused(.otherBase)
+            let value: Bytes?
+            if values.isEmpty, events.loadsPrevious {
+                let base: Bytes = try view.value(of: entry)
+                (value, lastBase) = (delta.applied(to: base), (entry.position, base))
+            } else {
+                value = try delta.applied(to: entry, in: view)
             }
+            guard let value else { return command.refused(.otherBase) }
             values.append((put.position, value))
-            if values.count == 1, events.loadsPrevious { lastBase = (entry.position, base) }
         }
         return try apply(command.replacing(values))
     }

@@ -14,7 +14,7 @@ import Synchronization
 final class BufferedFile: Sendable {
     /// What a reader sees on top of the file.
     struct Layers: Sendable {
-        var newest: Layer = Layer()
+        var newest = Layer()
         /// Of the last change that was published in `newest`; 0 if it has none.
         var sequence: UInt64 = 0
         var frozen: Layer?
@@ -27,8 +27,8 @@ final class BufferedFile: Sendable {
     }
 
     private struct Shared {
-        var layers: Layers = Layers()
-        var load: BufferLoad = BufferLoad()
+        var layers = Layers()
+        var load = BufferLoad()
         /// The states that the newest layer, the frozen one and the file lead to.
         var newest: StoredState
         var frozen: StoredState

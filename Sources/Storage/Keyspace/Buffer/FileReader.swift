@@ -7,7 +7,7 @@ final class FileReader: @unchecked Sendable {
 
     /// Is reset while nobody reads, unless a `BufferedFile` holds an old state with it.
     private(set) var transaction: ReadTransaction
-    let use: ExclusiveUse = ExclusiveUse()
+    let use = ExclusiveUse()
 
     init(_ environment: Environment) throws(KeyspaceError) {
         transaction = try lmdb { () throws(LMDBError) in try environment.beginRead() }

@@ -4,7 +4,7 @@ package import LMDB
 /// Entries that a replica has applied and its file does not have, applied once more in memory by a
 /// process that only reads the file. It fits only the state of the file that it was made on.
 package final class UncommittedTail {
-    private let layer: Layer = Layer()
+    private let layer = Layer()
     private let tables: Tables
     private let environment: Environment
     private var auth: AuthSnapshot

@@ -8,7 +8,7 @@ package import LMDB
 ///
 /// So no reader takes the file for a state, and after a crash it goes back to the one before.
 public enum UnfinishedChange {
-    private static let key: Bytes = Bytes("unfinished".utf8)
+    private static let key = Bytes("unfinished".utf8)
 
     /// Whether the keyspace file in `directory` holds part of a change.
     public static func exists(in directory: String) throws(KeyspaceError) -> Bool {

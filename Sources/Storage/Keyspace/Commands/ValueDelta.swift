@@ -28,10 +28,21 @@ public struct ValueDelta: Sendable, Hashable {
 
     /// Nil if that is not the base from which it was made.
     public func applied(to base: Bytes) -> Bytes? {
-        guard let value: Bytes = ByteDelta.apply(instructions, to: base, count: count),
-            CRC32C.checksum(value) == checksum
+        checked(ByteDelta.apply(instructions, to: base, count: count))
+    }
+
+    /// The same for the value of an entry, which is read chunk by chunk.
+    func applied(to entry: IndexEntry, in view: StateView) throws(KeyspaceError) -> Bytes? {
+        guard
+            var builder = DeltaBuilder(instructions, baseBytes: Int(entry.valueBytes), count: count)
         else { return nil }
-        return value
+        var records = unsafe try view.cursor(view.tables.records)
+        unsafe try view.visitValue(of: entry, &records) { unsafe builder.take($0) }
+        return checked(builder.value)
+    }
+
+    private func checked(_ value: Bytes?) -> Bytes? {
+        value.flatMap { CRC32C.checksum($0) == checksum ? $0 : nil }
     }
 
     init(reading reader: inout ByteReader) throws(DecodingFailure) {

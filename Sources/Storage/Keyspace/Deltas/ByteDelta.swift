@@ -17,19 +17,11 @@ package enum ByteDelta {
 
     /// Nil unless the instructions fit `base` and build exactly `count` bytes.
     package static func apply(_ instructions: Bytes, to base: Bytes, count: Int) -> Bytes? {
-        var reader = ByteReader(instructions)
-        var value = Bytes()
-        value.reserveCapacity(min(count, base.count + instructions.count))
-        while !reader.isAtEnd {
-            guard let literal = try? reader.readCounted("literal"),
-                let start = try? Int(clamping: reader.readVarint("offset")),
-                let length = try? Int(clamping: reader.readVarint("length")),
-                length <= base.count - start, literal.count + length <= count - value.count
-            else { return nil }
-            value += literal
-            value += base[start..<start + length]
+        guard var builder = DeltaBuilder(instructions, baseBytes: base.count, count: count) else {
+            return nil
         }
-        return value.count == count ? value : nil
+        unsafe base.withUnsafeBytes { unsafe builder.take($0) }
+        return builder.value
     }
 
     private static func search(

@@ -41,7 +41,7 @@ struct DeltaScan: Sendable {
         var batch = PackingScan.Batch()
         let plainBytes: Int64 = try view.plainBytes()
         guard view.stored.hasDeltas || plainBytes > rules.deltas.plainBytesMax else { return batch }
-        let cursor = unsafe try view.cursor(view.tables.records)
+        var cursor = unsafe try view.cursor(view.tables.records)
         var found = unsafe try withRaw(of: last) { raw throws(KeyspaceError) in
             unsafe try cursor.seek(above: raw)
         }
@@ -129,7 +129,7 @@ extension Applier {
     mutating func replace(_ replacement: DeltaScan.Replacement) throws(KeyspaceError) {
         let delta: RecordAssembly.Whole = replacement.delta
         guard try view.header(at: replacement.base) != nil,
-            try eraseChunks(at: delta.position, isDelta: false)
+            try eraseChunks(at: delta.position, isDelta: false) > 0
         else { return }
         for (key, chunk) in delta.chunks { try put(key, chunk, in: tables.records) }
         stored.replacedBytes = stored.replacedBytes.saturatingAdd(delta.header.fullBytes)

@@ -19,21 +19,31 @@ final class Packer: Sendable {
         /// Without such a revision ahead of the scan, nothing is searched for deltas.
         var largeUpdateAt: Int64 = 0
         var makesDeltas: Bool = false
+        /// What clients have put. Each step forgets a share of it.
+        var recentBytes: Int = 0
+        var isInBurst: Bool = false
     }
+
+    /// About so many steps count for whether there is a burst.
+    private static let recentSteps: Int = 8
 
     private let inner: Monitor<Inner>
     private let readers: ReaderPool
     private let plainBytesMax: Int64
+    private let burstBytes: Int
     private let worksOnCaller: Bool
 
     init(_ readers: ReaderPool, _ options: Keyspace.Options) {
         inner = Monitor(Inner(scan: PackingScan(options.packing)))
         self.readers = readers
         plainBytesMax = options.packing.plainBytesMax
+        burstBytes = options.packing.burstBytes
         worksOnCaller = options.servesHistoryOnCaller
     }
 
     func noteLargeUpdate(at revision: Int64) { inner.withLock { $0.largeUpdateAt = revision } }
+
+    func notePuts(bytes: Int) { inner.withLock { $0.recentBytes += bytes } }
 
     /// Gives `move` the batch that is ready, and has the next one prepared. If `move` throws, it
     /// gets the same batch next time. Returns whether there may be more to do.
@@ -41,7 +51,13 @@ final class Packer: Sendable {
         revision: Int64,
         _ move: (PackingScan.Batch) throws(KeyspaceError) -> Void
     ) throws(KeyspaceError) -> Bool {
-        switch inner.withLock({ $0.phase }) {
+        let (phase, isInBurst): (Phase, Bool) = inner.withLock { inner in
+            let share: Int = inner.recentBytes / Self.recentSteps
+            inner.recentBytes -= share
+            inner.isInBurst = share > burstBytes
+            return (inner.phase, inner.isInBurst)
+        }
+        switch phase {
         case .stopped, .idle(doneAt: revision): return false
         case .wanted, .working: return true
         case .ready(let batch): try move(batch)
@@ -56,7 +72,9 @@ final class Packer: Sendable {
             enter(.idle(doneAt: revision))
             return false
         }
-        if worksOnCaller {
+        if isInBurst, !makesDeltas {
+            enter(.idle(doneAt: nil))
+        } else if worksOnCaller {
             prepare(at: revision)
         } else {
             enter(.wanted(at: revision))
@@ -105,10 +123,10 @@ final class Packer: Sendable {
 
     private func prepare(at revision: Int64) {
         var scan: PackingScan = inner.withLock { $0.scan }
-        let makesDeltas: Bool = inner.withLock { $0.makesDeltas }
+        let (makesDeltas, packs): (Bool, Bool) = inner.withLock { ($0.makesDeltas, !$0.isInBurst) }
         // The pool reports damage. After any other error the next revision brings another try.
         let batch: PackingScan.Batch? = try? readers.read { view throws(KeyspaceError) in
-            try scan.next(view, makesDeltas: makesDeltas)
+            try scan.next(view, makesDeltas: makesDeltas, packs: packs)
         }
         guard let batch else { return enter(.idle(doneAt: revision)) }
         inner.withLock { $0.scan = scan }

@@ -9,6 +9,9 @@ public struct PackingRules: Sendable {
     public var recentRevisions: Int64 = 2000
     /// Of plain chunks in one step.
     public var stepBytes: Int = 1 << 20
+    /// Packing waits while clients put more than this from step to step. It would not keep up, and
+    /// a compaction may remove much of a burst before its turn comes. Deltas do not wait.
+    public var burstBytes: Int = 256 << 10
     /// Only changes of these keys are packed: the dictionary knows no other values.
     public var prefixes: [Bytes] = [Bytes("/registry/".utf8), Bytes("/martlet/".utf8)]
     public var deltas: DeltaRules = DeltaRules()
@@ -73,12 +76,17 @@ struct PackingScan: Sendable {
     }
 
     /// The next step's chunks. A damaged one is an error, and is not packed.
-    mutating func next(_ view: StateView, makesDeltas: Bool) throws(KeyspaceError) -> Batch {
+    ///
+    /// - Parameter packs: False leaves the chunks to a later step.
+    mutating func next(
+        _ view: StateView, makesDeltas: Bool, packs: Bool
+    ) throws(KeyspaceError) -> Batch {
         var batch: Batch = makesDeltas ? try nextDeltas(view) : Batch()
+        if !packs { batch.hasMore = true }
         // That scan does not see what is packed, so it stays ahead.
         if batch.hasMore { return batch }
         guard try view.plainBytes() > rules.plainBytesMax else { return batch }
-        let cursor = unsafe try view.cursor(view.tables.records)
+        var cursor = unsafe try view.cursor(view.tables.records)
         guard let newest = unsafe try cursor.last().flatMap({ unsafe RecordKey($0.key) }) else {
             return batch
         }
@@ -139,7 +147,7 @@ extension StateView {
 
     fileprivate func lastPackedKey() throws(KeyspaceError) -> Bytes? {
         guard let packed: Database = packedTable else { return nil }
-        let cursor = unsafe try cursor(packed)
+        var cursor = unsafe try cursor(packed)
         return unsafe try cursor.last().map { unsafe Bytes($0.key) }
     }
 }

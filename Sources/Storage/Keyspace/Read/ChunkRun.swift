@@ -4,7 +4,7 @@ import LMDB
 /// Finds a record's chunks in `records`, where each usually follows the one before. A step costs a
 /// fraction of a search, which decides whenever the step ends elsewhere.
 @unsafe struct ChunkRun: ~Copyable {
-    private let cursor: TableCursor
+    private var cursor: TableCursor
     private var isOnChunk: Bool = false
 
     init(_ cursor: consuming TableCursor) { unsafe self.cursor = cursor }

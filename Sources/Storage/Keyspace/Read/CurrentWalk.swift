@@ -13,8 +13,8 @@ import LMDB
     private let view: StateView
     private let start: Bytes
     private let bound: ScanBound
-    private let cursor: TableCursor
-    private let history: TableCursor
+    private var cursor: TableCursor
+    private var history: TableCursor
     /// The name that was answered last; nil at the end.
     private var last: Cursor.Entry?
 
@@ -32,7 +32,7 @@ import LMDB
 
     mutating func first() throws(KeyspaceError) -> Cursor.Entry? {
         let low = try unsafe KeyName.withLowerBound(start) { raw in unsafe Bytes(raw) }
-        let found = unsafe try view.seek(low, cursor)
+        let found = unsafe try view.seek(low, &cursor)
         return unsafe try step(to: found, from: low)
     }
 
@@ -52,7 +52,7 @@ import LMDB
     private mutating func step(
         to found: Cursor.Entry?, from low: Bytes
     ) throws(KeyspaceError) -> Cursor.Entry? {
-        unsafe try view.checkGap(from: low, to: found?.key, bound, history)
+        unsafe try view.checkGap(from: low, to: found?.key, bound, &history)
         guard let found = unsafe found, unsafe !bound.isPassed(by: found.key) else {
             unsafe last = nil
             return nil

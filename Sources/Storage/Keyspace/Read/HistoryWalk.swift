@@ -21,8 +21,8 @@ import LMDB
     private let view: StateView
     private let revision: Int64
     private let bound: ScanBound
-    private let history: TableCursor
-    private let current: TableCursor
+    private var history: TableCursor
+    private var current: TableCursor
     /// The first change of the next name, where the cursor of history stands.
     private var found: Cursor.Entry?
     /// The first entry of `current` whose name has not come.
@@ -32,18 +32,18 @@ import LMDB
         _ view: StateView, _ range: KeyRange, at revision: Int64
     ) throws(KeyspaceError) {
         let bound = try ScanBound(range)
-        let history = unsafe try view.cursor(view.tables.history)
-        let current = unsafe try view.cursor(view.tables.current)
+        var history = unsafe try view.cursor(view.tables.history)
+        var current = unsafe try view.cursor(view.tables.current)
         let low = try unsafe KeyName.withLowerBound(range.start) { raw in unsafe Bytes(raw) }
-        let found = unsafe try view.firstChange(from: low, history)
-        let now = unsafe try view.seek(low, current)
+        let found = unsafe try view.firstChange(from: low, &history)
+        let now = unsafe try view.seek(low, &current)
         self.view = view
         self.revision = revision
         self.bound = bound
         unsafe self.history = history
         unsafe self.current = current
-        unsafe self.found = found
-        unsafe self.now = now
+        unsafe self.found = unsafe found
+        unsafe self.now = unsafe now
     }
 
     mutating func next() throws(KeyspaceError) -> Step? {
@@ -96,9 +96,9 @@ import LMDB
         let (view, revision) = (view, revision)
         let sides = try unsafe withRaw(HistoryKey.key(ofName: name, .end(of: revision))) {
             raw throws(KeyspaceError) in
-            unsafe try view.changes(about: raw, history)
+            unsafe try view.changes(about: raw, &history)
         }
-        unsafe found = try view.firstChange(behind: name, history)
+        unsafe found = unsafe try view.firstChange(behind: name, &history)
         return sides
     }
 

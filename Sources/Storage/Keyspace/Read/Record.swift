@@ -144,7 +144,7 @@ extension StateView {
     /// The same in parts, which last for the visit. The last is out before it is known whether the
     /// record is the one of the index: whoever gets an error forgets them.
     func visitValue(
-        of entry: IndexEntry, _ records: borrowing TableCursor,
+        of entry: IndexEntry, _ records: inout TableCursor,
         _ visit: (UnsafeRawBufferPointer) -> Void
     ) throws(KeyspaceError) {
         let recordKey = RecordKey(entry.position)

@@ -25,29 +25,29 @@ import LMDB
 
 /// Walks `records` and `packed` together, in the order of their keys.
 @unsafe package struct RecordCursor: ~Copyable {
-    private let plain: TableCursor
-    private let packed: TableCursor?
+    private var plain: TableCursor
+    private var packed: TableCursor?
     private var nextPlain: Cursor.Entry?
     private var nextPacked: Cursor.Entry?
 
     /// Stands before the first key that is at least `start`; without it, before all.
     package init(_ view: StateView, from start: RecordKey?) throws(KeyspaceError) {
-        let plain = unsafe try view.cursor(view.tables.records)
-        let firstPlain = unsafe try Self.first(plain, from: start)
+        var plain = unsafe try view.cursor(view.tables.records)
+        let firstPlain = unsafe try Self.first(&plain, from: start)
         var packed: TableCursor? = nil
         var firstPacked: Cursor.Entry?
         if let database: Database = view.packedTable {
-            let cursor = unsafe try view.cursor(database)
-            unsafe firstPacked = try Self.first(cursor, from: start)
+            var cursor = unsafe try view.cursor(database)
+            unsafe firstPacked = try Self.first(&cursor, from: start)
             unsafe packed = .some(cursor)
         }
         unsafe self.plain = plain
         unsafe self.packed = packed
-        unsafe (nextPlain, nextPacked) = (firstPlain, firstPacked)
+        unsafe (nextPlain, nextPacked) = unsafe (firstPlain, firstPacked)
     }
 
     private static func first(
-        _ cursor: borrowing TableCursor, from start: RecordKey?
+        _ cursor: inout TableCursor, from start: RecordKey?
     ) throws(KeyspaceError) -> Cursor.Entry? {
         guard let start else { return unsafe try cursor.first() }
         return unsafe try withRaw(of: start) { raw throws(KeyspaceError) in

@@ -11,7 +11,7 @@ extension StateView {
 
     /// The first entry of a table of names from a lower bound of names on.
     package func seek(
-        _ low: Bytes, _ cursor: borrowing TableCursor
+        _ low: Bytes, _ cursor: inout TableCursor
     ) throws(KeyspaceError) -> Cursor.Entry? {
         // LMDB does not take an empty key.
         if low.isEmpty { return unsafe try cursor.first() }
@@ -22,8 +22,8 @@ extension StateView {
 
     /// Throws if history has a put as the newest change of the key, which `current` does not have.
     func checkAbsence(_ key: Bytes) throws(KeyspaceError) {
-        let history = unsafe try cursor(tables.history)
-        guard let newest = unsafe try latest(key, upTo: Int64.max, history), !newest.isDelete
+        var history = unsafe try cursor(tables.history)
+        guard let newest = unsafe try latest(key, upTo: Int64.max, &history), !newest.isDelete
         else { return }
         try unsafe KeyName.with(key) { name throws(KeyspaceError) -> Void in
             throw unsafe Self.missing(name, newest)
@@ -38,9 +38,9 @@ extension StateView {
     ///   - high: the name behind the gap; nil if there is none.
     func checkGap(
         from low: Bytes, to high: UnsafeRawBufferPointer?, _ bound: ScanBound,
-        _ history: borrowing TableCursor
+        _ history: inout TableCursor
     ) throws(KeyspaceError) {
-        var next = unsafe try seek(low, history)
+        var next = unsafe try seek(low, &history)
         for _ in 0..<Self.gapNamesMax {
             guard let found = unsafe next else { return }
             guard let name = unsafe HistoryKey.name(of: found.key) else {
@@ -48,13 +48,13 @@ extension StateView {
             }
             if unsafe bound.isPassed(by: name) { return }
             if let high = unsafe high, unsafe !sortsBefore(name, high) { return }
-            unsafe next = try skipDeleted(name, history)
+            unsafe next = try skipDeleted(name, &history)
         }
     }
 
     /// The entry behind those of a name, which have to end with a deletion.
     private func skipDeleted(
-        _ name: UnsafeRawBufferPointer, _ history: borrowing TableCursor
+        _ name: UnsafeRawBufferPointer, _ history: inout TableCursor
     ) throws(KeyspaceError) -> Cursor.Entry? {
         let end = HistoryKey.end(ofName: unsafe Bytes(name))
         return try unsafe withRaw(end) { raw throws(KeyspaceError) in
@@ -68,8 +68,8 @@ extension StateView {
     /// Throws if `current` has a key near a name of which no table knows anything that history
     /// passes over: what hides changes there may hide those of the name too.
     func checkUnknown(_ name: UnsafeRawBufferPointer) throws(KeyspaceError) {
-        let history = unsafe try cursor(tables.history)
-        let current = unsafe try cursor(tables.current)
+        var history = unsafe try cursor(tables.history)
+        var current = unsafe try cursor(tables.current)
         let changes = unsafe try history.neighbours(of: name, changesWithin: name)
         let keys = unsafe try current.neighbours(of: name, changesWithin: name)
         if let key = unsafe keys.below?.key {

@@ -41,19 +41,19 @@ extension StateView {
 
     /// The newest change of a key that is not after `revision`, as history alone has it.
     func latest(
-        _ key: Bytes, upTo revision: Int64, _ history: borrowing TableCursor
+        _ key: Bytes, upTo revision: Int64, _ history: inout TableCursor
     ) throws(KeyspaceError) -> IndexEntry? {
         try unsafe HistoryKey.with(key, .end(of: revision)) { raw throws(KeyspaceError) in
-            unsafe try changes(about: raw, history).before
+            unsafe try changes(about: raw, &history).before
         }
     }
 
     /// What a key was at `revision`, which has to be retained; nil if it did not exist.
     package func state(of key: Bytes, at revision: Int64) throws(KeyspaceError) -> IndexEntry? {
-        let history = unsafe try cursor(tables.history)
+        var history = unsafe try cursor(tables.history)
         let now = try indexed(key)
         return try unsafe HistoryKey.with(key, .end(of: revision)) { raw throws(KeyspaceError) in
-            let (before, after) = unsafe try changes(about: raw, history)
+            let (before, after) = unsafe try changes(about: raw, &history)
             if before == nil, after == nil, now == nil, let name = unsafe HistoryKey.name(of: raw) {
                 unsafe try checkUnknown(name)
             }
@@ -64,8 +64,8 @@ extension StateView {
     /// What a key is, or its deletion; nil if nothing is retained of it.
     func newestChange(of key: Bytes) throws(KeyspaceError) -> IndexEntry? {
         if let now = try state(of: key, at: Int64.max) { return now }
-        let history = unsafe try cursor(tables.history)
-        return unsafe try latest(key, upTo: Int64.max, history)
+        var history = unsafe try cursor(tables.history)
+        return unsafe try latest(key, upTo: Int64.max, &history)
     }
 
     /// What a key was at a revision, by the entries of history on both sides of it and by what the
@@ -135,9 +135,9 @@ extension StateView {
     package func changes(
         of key: Bytes, behind position: RecordPosition
     ) throws(KeyspaceError) -> [IndexEntry]? {
-        let history = unsafe try cursor(tables.history)
+        var history = unsafe try cursor(tables.history)
         let marked = try unsafe HistoryKey.with(key, position.next) { raw throws(KeyspaceError) in
-            unsafe try changes(about: raw, history).after
+            unsafe try changes(about: raw, &history).after
         }
         let newest = try marked == nil ? current(key) : marked
         guard let last = newest, position < last.position else { return nil }
@@ -160,7 +160,7 @@ extension StateView {
     /// The changes of a key on both sides of a key of history. What stands there is verified
     /// whoever's it is: a search that a damaged key has misled ends beside it.
     package func changes(
-        about bound: UnsafeRawBufferPointer, _ history: borrowing TableCursor
+        about bound: UnsafeRawBufferPointer, _ history: inout TableCursor
     ) throws(KeyspaceError) -> (before: IndexEntry?, after: IndexEntry?) {
         let name = unsafe UnsafeRawBufferPointer(rebasing: bound.dropLast(HistoryKey.suffixBytes))
         let (below, above) = unsafe try history.neighbours(of: bound, changesWithin: name)
@@ -180,7 +180,7 @@ extension StateView {
 
     /// The first change in history from a lower bound of names on; the cursor stands there then.
     package func firstChange(
-        from low: Bytes, _ history: borrowing TableCursor
+        from low: Bytes, _ history: inout TableCursor
     ) throws(KeyspaceError) -> Cursor.Entry? {
         guard !low.isEmpty else { return unsafe try history.first() }
         return try unsafe withRaw(low) { raw throws(KeyspaceError) in
@@ -194,7 +194,7 @@ extension StateView {
 
     /// The first change behind those of a name.
     package func firstChange(
-        behind name: Bytes, _ history: borrowing TableCursor
+        behind name: Bytes, _ history: inout TableCursor
     ) throws(KeyspaceError) -> Cursor.Entry? {
         try unsafe withRaw(HistoryKey.end(ofName: name)) { raw throws(KeyspaceError) in
             let (below, _) = unsafe try history.neighbours(of: raw)

@@ -29,7 +29,7 @@ extension StateView {
     func visitKeys(ofLease id: Int64, _ visit: (Bytes) -> Bool) throws(KeyspaceError) {
         let start = LeaseEntry.key(id)
         try checkNeighbours(of: start, in: .leaseKeys)
-        let cursor = unsafe try cursor(tables.leaseKeys)
+        var cursor = unsafe try cursor(tables.leaseKeys)
         var next = unsafe try withRaw(start) { raw throws(KeyspaceError) in
             unsafe try cursor.seek(atLeast: raw)
         }
@@ -46,7 +46,7 @@ extension StateView {
     /// By id.
     package func leases() throws(KeyspaceError) -> [LeaseStatus] {
         var leases: [LeaseStatus] = []
-        let cursor = unsafe try cursor(tables.leases)
+        var cursor = unsafe try cursor(tables.leases)
         var next = unsafe try cursor.first()
         while let found = unsafe next {
             guard let id = unsafe LeaseEntry.id(of: found.key) else {

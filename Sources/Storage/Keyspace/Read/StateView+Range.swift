@@ -116,12 +116,12 @@ extension StateView {
     ) throws(KeyspaceError) -> Bytes {
         guard !selection.found.isEmpty else { return [] }
         let withValue = !selection.request.keysOnly
-        let records = unsafe try cursor(tables.records)
+        var records = unsafe try cursor(tables.records)
         return try Bytes.written(measure: selection.bytes) { writer throws(KeyspaceError) in
             for item in selection.found {
                 try unsafe withRaw(item.key) { key throws(KeyspaceError) in
                     unsafe try write(
-                        key, item.entry, withValue: withValue, as: encoding, records, &writer)
+                        key, item.entry, withValue: withValue, as: encoding, &records, &writer)
                 }
             }
         }
@@ -131,10 +131,10 @@ extension StateView {
     func encode(
         _ keys: LocatedKeys, withValue: Bool, as encoding: any RangeEncoding
     ) throws(KeyspaceError) -> Bytes {
-        let records = unsafe try cursor(tables.records)
+        var records = unsafe try cursor(tables.records)
         return try Bytes.written(measure: keys.bytes) { writer throws(KeyspaceError) in
             try unsafe keys.forEach { key, entry throws(KeyspaceError) in
-                unsafe try write(key, entry, withValue: withValue, as: encoding, records, &writer)
+                unsafe try write(key, entry, withValue: withValue, as: encoding, &records, &writer)
             }
         }
     }
@@ -142,14 +142,14 @@ extension StateView {
     /// Writes a key whose state is `entry`, and its value from the map.
     private func write(
         _ key: UnsafeRawBufferPointer, _ entry: IndexEntry, withValue: Bool,
-        as encoding: any RangeEncoding, _ records: borrowing TableCursor,
+        as encoding: any RangeEncoding, _ records: inout TableCursor,
         _ writer: inout MeasuredWriter
     ) throws(KeyspaceError) {
         let state = entry.keyValue([])
         let valueBytes = withValue ? Int(entry.valueBytes) : 0
         unsafe encoding.begin(state, key: key, valueBytes: valueBytes, in: &writer)
         if valueBytes > 0 {
-            unsafe try visitValue(of: entry, records) { part in unsafe writer.write(raw: part) }
+            unsafe try visitValue(of: entry, &records) { part in unsafe writer.write(raw: part) }
         }
         encoding.end(state, in: &writer)
     }

@@ -105,9 +105,9 @@ extension StateView {
     func countUnseen(_ range: KeyRange) throws(KeyspaceError) -> Int64 {
         let bound = try ScanBound(range)
         let low = try unsafe KeyName.withLowerBound(range.start) { raw in unsafe Bytes(raw) }
-        let cursor = unsafe try cursor(tables.current)
+        var cursor = unsafe try cursor(tables.current)
         var count: Int64 = 0
-        var next = unsafe try seek(low, cursor)
+        var next = unsafe try seek(low, &cursor)
         while let found = unsafe next {
             if unsafe bound.isPassed(by: found.key) { break }
             if unsafe KeyName.isLong(found.key) {

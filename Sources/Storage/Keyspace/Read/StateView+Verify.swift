@@ -8,7 +8,7 @@ extension StateView {
     func checkNeighbours(
         of key: UnsafeRawBufferPointer, in table: TableName
     ) throws(KeyspaceError) {
-        let cursor = unsafe try cursor(tables.database(table))
+        var cursor = unsafe try cursor(tables.database(table))
         let (below, above) = unsafe try cursor.neighbours(of: key, changesWithin: key)
         if let below = unsafe below { unsafe try Self.verify(below.key, below.value, in: table) }
         guard let above = unsafe above else { return }
@@ -27,7 +27,7 @@ extension StateView {
     /// The same for `packed`.
     func checkPackedNeighbours(of key: UnsafeRawBufferPointer) throws(KeyspaceError) {
         guard let table: Database = packedTable else { return }
-        let cursor = unsafe try cursor(table)
+        var cursor = unsafe try cursor(table)
         let (below, above) = unsafe try cursor.neighbours(of: key, changesWithin: key)
         if let below = unsafe below { unsafe try verifyPacked(below) }
         guard let above = unsafe above else { return }

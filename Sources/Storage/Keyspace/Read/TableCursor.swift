@@ -4,7 +4,7 @@ import LMDB
 /// A cursor whose errors are the keyspace's, and whose searches end where they have to: LMDB
 /// believes the keys of a tree's inner pages, and a damaged one leads it astray.
 @unsafe package struct TableCursor: ~Copyable {
-    private let cursor: LayeredCursor
+    private var cursor: LayeredCursor
     private let pulse: Unmanaged<Pulse>?
 
     init(cursor: consuming LayeredCursor, pulse: Unmanaged<Pulse>?) {
@@ -12,21 +12,21 @@ import LMDB
         unsafe self.pulse = pulse
     }
 
-    func first() throws(KeyspaceError) -> Cursor.Entry? {
+    mutating func first() throws(KeyspaceError) -> Cursor.Entry? {
         do { return unsafe try cursor.first() } catch { throw KeyspaceError(error) }
     }
 
-    func last() throws(KeyspaceError) -> Cursor.Entry? {
+    mutating func last() throws(KeyspaceError) -> Cursor.Entry? {
         do { return unsafe try cursor.last() } catch { throw KeyspaceError(error) }
     }
 
-    func next() throws(KeyspaceError) -> Cursor.Entry? {
+    mutating func next() throws(KeyspaceError) -> Cursor.Entry? {
         unsafe pulse?.takeUnretainedValue().step()
         do { return unsafe try cursor.next() } catch { throw KeyspaceError(error) }
     }
 
     /// The next entry, which has to be above `key`, where the cursor stands.
-    func next(after key: UnsafeRawBufferPointer) throws(KeyspaceError) -> Cursor.Entry? {
+    mutating func next(after key: UnsafeRawBufferPointer) throws(KeyspaceError) -> Cursor.Entry? {
         let found = unsafe try next()
         if let found = unsafe found, unsafe !sortsBefore(key, found.key) {
             throw unsafe KeyspaceError(astrayAt: key)
@@ -34,12 +34,14 @@ import LMDB
         return unsafe found
     }
 
-    func find(_ key: UnsafeRawBufferPointer) throws(KeyspaceError) -> UnsafeRawBufferPointer? {
+    mutating func find(_ key: UnsafeRawBufferPointer) throws(KeyspaceError)
+        -> UnsafeRawBufferPointer?
+    {
         do { return unsafe try cursor.find(key)?.value } catch { throw KeyspaceError(error) }
     }
 
     /// - Parameter prefix: as in `LayeredCursor.seek`.
-    func seek(
+    mutating func seek(
         atLeast key: UnsafeRawBufferPointer, changesWithin prefix: UnsafeRawBufferPointer? = nil
     ) throws(KeyspaceError) -> Cursor.Entry? {
         let found: Cursor.Entry?
@@ -58,7 +60,7 @@ import LMDB
     ///
     /// - Parameter prefix: Outside of it, the neighbours are those in the file, whatever the buffer
     ///   has made of them. They are the ones beside which a misled search ends.
-    func neighbours(
+    mutating func neighbours(
         of key: UnsafeRawBufferPointer, changesWithin prefix: UnsafeRawBufferPointer? = nil
     ) throws(KeyspaceError) -> (below: Cursor.Entry?, above: Cursor.Entry?) {
         let above = unsafe try seek(atLeast: key, changesWithin: prefix)

@@ -82,8 +82,8 @@ struct EntryCheck {
     ) throws(KeyspaceError) {
         let entry = unsafe try IndexEntry.decode(value, under: key, in: .current)
         let name = unsafe try view.key(ofName: key)
-        let cursor = unsafe try view.cursor(view.tables.history)
-        guard let newest = unsafe try view.latest(name, upTo: Int64.max, cursor),
+        var cursor = unsafe try view.cursor(view.tables.history)
+        guard let newest = unsafe try view.latest(name, upTo: Int64.max, &cursor),
             !newest.isDelete, newest.isOfSameKey(as: entry)
         else {
             throw unsafe KeyspaceError(

@@ -104,7 +104,7 @@ public struct Scrubber: Sendable {
     private static func lastKey(
         of database: Database, _ view: StateView
     ) throws(KeyspaceError) -> Bytes? {
-        let cursor = unsafe try view.cursor(database)
+        var cursor = unsafe try view.cursor(database)
         guard let last = unsafe try cursor.last() else { return nil }
         return unsafe Bytes(last.key)
     }
@@ -114,7 +114,7 @@ public struct Scrubber: Sendable {
         _ table: TableName, _ database: Database, after: Bytes?, last: Bytes?, _ view: StateView,
         _ limit: Limit, _ now: () -> MonotonicTime
     ) throws(KeyspaceError) -> Bytes? {
-        let cursor = unsafe try view.cursor(database)
+        var cursor = unsafe try view.cursor(database)
         let isPacked: Bool = database == view.packedTable
         var check = EntryCheck(table, view)
         var next: Cursor.Entry?
@@ -153,7 +153,7 @@ public struct Scrubber: Sendable {
 
 extension TableCursor {
     /// The first entry whose key is above `key`.
-    func seek(above key: UnsafeRawBufferPointer) throws(KeyspaceError) -> Cursor.Entry? {
+    mutating func seek(above key: UnsafeRawBufferPointer) throws(KeyspaceError) -> Cursor.Entry? {
         guard let found = unsafe try seek(atLeast: key) else { return nil }
         return unsafe found.key.elementsEqual(key) ? try next() : found
     }

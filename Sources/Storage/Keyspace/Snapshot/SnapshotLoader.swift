@@ -46,7 +46,7 @@ struct SnapshotLoader {
                 for entry in entries { try loader.add(entry, applier) }
                 var batch: PackingScan.Batch
                 repeat {
-                    batch = try scan.next(applier.view, makesDeltas: true)
+                    batch = try scan.next(applier.view, makesDeltas: true, packs: true)
                     try applier.move(batch)
                     // The pages that deltas free are used again.
                     for header in batch.deltas.map(\.delta.header) {

@@ -219,9 +219,9 @@ public final class SnapshotStream: @unchecked Sendable {
     private static func collectLeases(
         after: Bytes?, _ view: StateView
     ) throws(KeyspaceError) -> Part {
-        let cursor = unsafe try view.cursor(view.tables.leases)
+        var cursor = unsafe try view.cursor(view.tables.leases)
         var writer = PartWriter()
-        var next = unsafe try firstLease(after: after, cursor)
+        var next = unsafe try firstLease(after: after, &cursor)
         while let found = unsafe next {
             guard let id = unsafe LeaseEntry.id(of: found.key) else {
                 throw unsafe KeyspaceError(damaged: .leases, found.key, "not a lease id")
@@ -235,7 +235,7 @@ public final class SnapshotStream: @unchecked Sendable {
     }
 
     private static func firstLease(
-        after key: Bytes?, _ cursor: borrowing TableCursor
+        after key: Bytes?, _ cursor: inout TableCursor
     ) throws(KeyspaceError) -> Cursor.Entry? {
         guard let key else { return unsafe try cursor.first() }
         return unsafe try withRaw(key) { raw throws(KeyspaceError) in

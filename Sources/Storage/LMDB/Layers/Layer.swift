@@ -31,7 +31,7 @@ import Synchronization
     private var free: UnsafeMutableRawBufferPointer = unsafe .init(start: nil, count: 0)
     private var blockBytes: Int = Layer.firstBlockBytes
     private var random: SeededRandom
-    private let writing: ExclusiveUse = ExclusiveUse()
+    private let writing = ExclusiveUse()
 
     public init() {
         unsafe view = LayerView.allocate()

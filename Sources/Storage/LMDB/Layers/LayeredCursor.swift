@@ -26,8 +26,9 @@ import Synchronization
 
     private let file: Cursor
     private let database: Database
-    /// Nil if no layer can have a key of the table.
-    private let position: UnsafeMutablePointer<Position>?
+    /// False if no layer can have a key of the table.
+    private let hasLayers: Bool
+    private var position: Position
 
     init(_ file: consuming Cursor, _ view: LayeredView, _ database: Database) {
         func relevant(_ layer: LayerView?) -> LayerView? {
@@ -37,33 +38,30 @@ import Synchronization
         let (upper, lower) = unsafe (relevant(view.upper), relevant(view.lower))
         unsafe self.file = file
         unsafe self.database = database
-        unsafe position = upper == nil && lower == nil ? nil : .allocate(capacity: 1)
-        unsafe position?.initialize(
-            to: Position(upper: Source(layer: upper), lower: Source(layer: lower)))
+        unsafe hasLayers = upper != nil || lower != nil
+        unsafe position = Position(upper: Source(layer: upper), lower: Source(layer: lower))
     }
 
-    deinit { unsafe position?.deallocate() }
-
-    public func first() throws(LMDBError) -> Cursor.Entry? {
+    public mutating func first() throws(LMDBError) -> Cursor.Entry? {
         unsafe try begin(
             file.first(), at: UnsafeRawBufferPointer(start: nil, count: 0), isForward: true)
     }
 
-    public func last() throws(LMDBError) -> Cursor.Entry? {
+    public mutating func last() throws(LMDBError) -> Cursor.Entry? {
         unsafe try begin(file.last(), at: nil, isForward: false)
     }
 
     /// Only after `first`, `find`, or a search for a key that is at least another.
-    public func next() throws(LMDBError) -> Cursor.Entry? {
-        guard let position = unsafe position else { return unsafe try file.next() }
-        assert(unsafe position.pointee.isForward, "a cursor steps on only after a forward search")
-        unsafe try step(&position.pointee)
-        return unsafe try settle(&position.pointee, within: nil)
+    public mutating func next() throws(LMDBError) -> Cursor.Entry? {
+        guard unsafe hasLayers else { return unsafe try file.next() }
+        assert(unsafe position.isForward, "a cursor steps on only after a forward search")
+        unsafe try step()
+        return unsafe try settle(within: nil)
     }
 
     /// The entry under `key`. If there is none, the position is undefined.
-    public func find(_ key: UnsafeRawBufferPointer) throws(LMDBError) -> Cursor.Entry? {
-        guard unsafe position != nil else { return unsafe try file.find(key) }
+    public mutating func find(_ key: UnsafeRawBufferPointer) throws(LMDBError) -> Cursor.Entry? {
+        guard unsafe hasLayers else { return unsafe try file.find(key) }
         let found = unsafe try seek(atLeast: key, changesWithin: key)
         return unsafe found.flatMap { unsafe compare($0.key, key) == 0 ? $0 : nil }
     }
@@ -72,37 +70,38 @@ import Synchronization
     ///
     /// - Parameter prefix: Outside of it, the search sees the file alone. That spares a caller who
     ///   wants only such keys the steps over any number of deleted ones.
-    public func seek(
+    public mutating func seek(
         atLeast key: UnsafeRawBufferPointer, changesWithin prefix: UnsafeRawBufferPointer? = nil
     ) throws(LMDBError) -> Cursor.Entry? {
         unsafe try begin(file.seek(atLeast: key), at: key, isForward: true, within: prefix)
     }
 
     /// The last entry whose key is below `key`.
-    public func seek(
+    public mutating func seek(
         below key: UnsafeRawBufferPointer, changesWithin prefix: UnsafeRawBufferPointer? = nil
     ) throws(LMDBError) -> Cursor.Entry? {
         unsafe try begin(file.seek(below: key), at: key, isForward: false, within: prefix)
     }
 
-    private func begin(
+    private mutating func begin(
         _ inFile: Cursor.Entry?, at key: UnsafeRawBufferPointer?, isForward: Bool,
         within prefix: UnsafeRawBufferPointer? = nil
     ) throws(LMDBError) -> Cursor.Entry? {
-        guard let position = unsafe position else { return unsafe inFile }
+        guard unsafe hasLayers else { return unsafe inFile }
+        let database: Database = unsafe database
         func place(_ source: inout Source) {
             let found = unsafe source.layer?.search(key, in: database)
             unsafe source.node = isForward ? found?.atLeast : found?.below
         }
-        unsafe place(&position.pointee.upper)
-        unsafe place(&position.pointee.lower)
-        unsafe (position.pointee.inFile, position.pointee.isForward) = (inFile, isForward)
-        return unsafe try settle(&position.pointee, within: prefix)
+        unsafe place(&position.upper)
+        unsafe place(&position.lower)
+        unsafe (position.inFile, position.isForward) = (inFile, isForward)
+        return unsafe try settle(within: prefix)
     }
 
     /// Moves every source that stands at the current key.
-    private func step(_ position: inout Position) throws(LMDBError) {
-        let isForward: Bool = unsafe position.isForward
+    private mutating func step() throws(LMDBError) {
+        let (isForward, database): (Bool, Database) = unsafe (position.isForward, database)
         func move(_ source: inout Source) {
             guard unsafe source.isCurrent, let node = unsafe source.node else { return }
             unsafe source.node =
@@ -115,8 +114,8 @@ import Synchronization
     }
 
     /// Goes on to the nearest key that exists.
-    private func settle(
-        _ position: inout Position, within prefix: UnsafeRawBufferPointer?
+    private mutating func settle(
+        within prefix: UnsafeRawBufferPointer?
     ) throws(LMDBError) -> Cursor.Entry? {
         while let key = unsafe Self.chooseNearest(&position, within: prefix) {
             var content = unsafe Self.content(of: position.upper)
@@ -132,7 +131,7 @@ import Synchronization
                 unsafe (position.upper.layer ?? position.lower.layer)?.skippedKeys.pointee
                     .wrappingAdd(1, ordering: .relaxed)
             }
-            unsafe try step(&position)
+            unsafe try step()
         }
         return nil
     }
