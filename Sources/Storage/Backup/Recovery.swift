@@ -45,6 +45,12 @@ public struct Recovery: Sendable {
         let baseHeader = try Backup.keyspace { () throws(KeyspaceError) in
             try SnapshotFile.restore(base, into: directory)
         }
+        guard baseHeader.index > 0 || !log.isGivenUp else {
+            throw BackupError(
+                "\(replica) lost its keyspace, and waits for the state of another member; recover"
+                    + " that one, or save what is intact here with: martlet dump \(replica) repair"
+                    + " NEW-DIR --yes")
+        }
         if let damage = log.damage.first {
             if log.isMissingNothing(ifApplied: baseHeader.index) {
                 notes.append("\(damage.error): no data is missing")

@@ -20,6 +20,9 @@ public struct ReplicaLog {
     }
     public private(set) var clusterID: UInt64 = 0
 
+    /// Whether the replica has given up all its entries, and has got nothing in their place yet.
+    public var isGivenUp: Bool { entries.isEmpty && mark.index == 0 && hardState.commit > 0 }
+
     /// As an opening of a replica whose state has the entries up to `index` would find it: damage
     /// that hit nothing else is passed over, and else the entries end before it.
     public static func scan(_ directory: String, behind index: UInt64) throws(BackupError) -> Self {

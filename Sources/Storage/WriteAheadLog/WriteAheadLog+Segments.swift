@@ -1,5 +1,5 @@
 import Basics
-import Raft
+public import Raft
 
 extension WriteAheadLog {
     /// Removes the oldest segment, or makes a spare of it, if it holds no entry from `index` on.
@@ -41,10 +41,12 @@ extension WriteAheadLog {
 
     /// Gives up all entries, and goes on behind one that the state machine holds; 0 for none. What
     /// the log held may have been acknowledged.
+    ///
+    /// - Parameter tail: how far the log has ever reached.
     public func restart(
-        behind index: UInt64, term: UInt64, _ recovered: inout RecoveredLog
+        behind index: UInt64, term: UInt64, losing tail: LostTail, _ recovered: inout RecoveredLog
     ) throws(LogError) {
-        lost = .unknown
+        lost = tail.merged(with: lost)
         lastIndex = index
         lastTerm = term
         snapshot = SnapshotMark(index: 0, term: 0)

@@ -89,7 +89,7 @@ import Testing
         cluster.stop(1)
         try cluster.start(1)
         #expect(try await cluster.mustGet(1, "damaged") == "needle-needle")
-        #expect(notices.withLock { $0.contains { $0.contains("rebuilt from snapshot and log") } })
+        #expect(notices.withLock { $0.contains { $0.contains("keyspace.damaged, and rebuilt") } })
         #expect(unsafe access(cluster.directory(1) + "/keyspace.damaged/data.mdb", F_OK) == 0)
         // Whoever asks hears that all of it is in order now.
         let report = try await cluster.scrub(1).get()
@@ -266,7 +266,7 @@ import Testing
         try cluster.write(0, "keyspace/data.mdb", String(repeating: "garbage ", count: 4096))
         try cluster.start(0)
         #expect(try await cluster.mustGet(0, "a") == "1")
-        #expect(notices.withLock { $0.contains { $0.contains("rebuilt from snapshot and log") } })
+        #expect(notices.withLock { $0.contains { $0.contains("keyspace.damaged, and rebuilt") } })
         // Nothing is there to rebuild from: final, and it says what is damaged.
         cluster.stop(0)
         try cluster.write(0, "keyspace/data.mdb", String(repeating: "garbage ", count: 4096))

@@ -26,8 +26,9 @@ struct StoreRescue {
 
     /// - Parameter damaged: called with the damaged places of a snapshot file.
     init(_ place: Place, scratch: String, damaged: (SnapshotSurvey.Damage) -> Void) throws {
-        let place: Place =
+        let named: Place =
             try place.kind == .keyspace ? place.owner.map(Place.init) ?? place : place
+        let place: Place = try named.beforeGivingUp(in: scratch) ?? named
         (self.place, self.scratch) = (place, scratch)
         let intact: String = scratch + "/intact.snapshot"
         var first: Result<Salvage, any Error>

@@ -44,7 +44,8 @@ extension ReplicaOpening {
                 try requireLog(through: applied)
             }
             if FileSystem.exists(keyspaceFile) {
-                try retire(damage: damage, isMarked: mark != nil, isReplaceable)
+                let hasServed: Bool = mark != nil && label.appliedIndex != 0
+                try retire(damage: damage, hasServed: hasServed, isReplaceable)
             }
             onStep(.rebuiltKeyspace)
             return try rebuild(damage: damage, note)
@@ -88,10 +89,10 @@ extension ReplicaOpening {
 
     /// Sets the file aside, unless the rebuild may remove it.
     private func retire(
-        damage: String?, isMarked: Bool, _ isReplaceable: () throws -> Bool
+        damage: String?, hasServed: Bool, _ isReplaceable: () throws -> Bool
     ) throws {
         // What a rebuild left must not displace the file that it was to replace.
-        if !isMarked, FileSystem.exists(directory.damagedKeyspace) { return }
+        if !hasServed, FileSystem.exists(directory.damagedKeyspace) { return }
         let problem: String = damage.map { "is damaged (\($0))" } ?? "cannot be used with this log"
         if damage == nil || !directory.hasRoomForTwo, try isReplaceable() {
             guard damage != nil else { return }
@@ -103,8 +104,7 @@ extension ReplicaOpening {
         try FileSystem.rename(directory.keyspace, directory.damagedKeyspace)
         try FileSystem.syncDirectory(directory.path)
         noteRepair(
-            "the keyspace file \(problem); it is kept in \(directory.damagedKeyspace), and rebuilt"
-                + " from snapshot and log")
+            "the keyspace file \(problem); it is kept in \(directory.damagedKeyspace), and rebuilt")
     }
 
     /// Whether an intact snapshot, or the founders, and an intact log hold all that the file held.

@@ -1,5 +1,6 @@
 import Basics
 import Keyspace
+import Raft
 import WriteAheadLog
 
 extension ReplicaOpening {
@@ -66,7 +67,11 @@ extension ReplicaOpening {
                     + " snapshot file reaches it")
             guard hasPeers else { throw failure }
             noteRepair("\(failure): rebuilding from the other replicas")
-            try log.restart(behind: 0, term: 0, &recovered)
+            // The replica can still elect a leader whose log has all that its own had.
+            let last: UInt64 = recovered.lastIndex
+            let term: UInt64? = last == span?.last ? recovered.term(at: last) : nil
+            let tail: LostTail = term.map { .upTo(term: $0, index: last) } ?? .unknown
+            try log.restart(behind: 0, term: 0, losing: tail, &recovered)
         }
         return (log, recovered, try openKeyspace())
     }

@@ -118,7 +118,9 @@ public struct ReplicaOpening {
             noteRepair("\(failure): catching up from the other replicas")
             // The file takes what the log still had, before the log gives that up.
             try keyspace.sync()
-            try log.restart(behind: keyspace.appliedIndex, term: keyspace.appliedTerm, &recovered)
+            try log.restart(
+                behind: keyspace.appliedIndex, term: keyspace.appliedTerm, losing: .unknown,
+                &recovered)
             return (log, recovered, keyspace)
         } catch {
             throw ReplicaFailure(wrapping: error)
