@@ -111,8 +111,9 @@ final class ReplicaShell: ReplicaEnvironment {
 
     func finishCommit(of keyspace: Keyspace) {
         let (directory, inbox) = (directory, shared.inbox)
-        // Writes wait for it in the end, but each of them matters more than a moment of it.
-        _ = OSThread.start("commit", .reads) {
+        // At a lower priority it would run only once writes wait for it, and then leave the
+        // processors idle during its sync.
+        _ = OSThread.start("commit") {
             inbox.sendAlways(directory.finishCommit(of: keyspace))
         }
     }

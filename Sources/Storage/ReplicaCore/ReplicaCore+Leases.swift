@@ -102,6 +102,9 @@ extension ReplicaCore {
     /// With each tick, however many writes are under way: locks of the dead must come free.
     private static let revokesMin = 100
 
+    /// After so long a lease is tried again whose keys there was no room to delete.
+    private static let unfitMilliseconds: UInt64 = 10_000
+
     /// A client's renewal may have come while a long round ran, by whose end nothing proves any
     /// more that this replica leads. It counts before the lease ends.
     private var isRenewalWaiting: Bool {
@@ -117,7 +120,19 @@ extension ReplicaCore {
         // clients' writes get between.
         let backlog = (self.raft?.lastIndex ?? 0) - keyspace.appliedIndex
         let limit = max(Self.revokesMin, Self.revokesMax - Int(clamping: backlog))
-        let expired = leases.lessor.expired(now: horizon, limit: limit)
+        var (expired, unfit): ([Int64], [Int64]) = ([], [])
+        for id in leases.lessor.expired(now: horizon, limit: limit) {
+            if admitsDeletions(of: .leaseRevoke(id: id)) {
+                expired.append(id)
+            } else {
+                unfit.append(id)
+                settings.notice(
+                    "lease \(String(id, radix: 16)) has expired, and waits for space to delete"
+                        + " its keys"
+                )
+            }
+        }
+        leases.lessor.notEnded(unfit, now: now.advanced(milliseconds: Self.unfitMilliseconds))
         var payloads = expired.map { Command.leaseRevoke(id: $0).encode() }
         let checkpoints = leases.lessor.checkpoints(now: now)
         if !checkpoints.isEmpty { payloads.append(Command.leaseCheckpoint(checkpoints).encode()) }

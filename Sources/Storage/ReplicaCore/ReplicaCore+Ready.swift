@@ -110,6 +110,7 @@ extension ReplicaCore {
             }
             snapshots.changes += command.changeCount
             snapshots.omittedBytes += UInt64(command.omittedBytes)
+            commits.tailBytes += entry.payload.count
             claim(entry)
             batch.append(
                 AppliedEntry(

@@ -16,7 +16,7 @@ extension ReplicaCore {
             for write in writes { write.done(.failure(.outOfService)) }
             return
         }
-        if !cluster.alarms.isEmpty {
+        if isScreening {
             writes.removeAll { write in
                 guard let error = refusal(of: write.payload) else { return false }
                 write.done(.failure(error))

@@ -23,8 +23,9 @@ extension ReplicaCore {
         space.isAmple = disk.freeBytes > limits.enough + Self.ampleBytes
         space.bufferBytesMax = (disk.freeBytes - min(disk.freeBytes, limits.enough)) / 16
         if !isRaised { postponeSteppingAside() }
-        guard isRaised || space.isLow || space.isAside || limits.quota > 0 else { return }
         let usage = keyspace.fileUsage()
+        watchDeletionRoom(disk, usage)
+        guard isRaised || space.isLow || space.isAside || limits.quota > 0 else { return }
         let used = UInt64(max(0, usage.bytesInUse))
         let reusable = UInt64(max(0, usage.bytes - usage.bytesInUse))
         let isDiskShort = limits.isShort(disk, reusable: reusable)
@@ -103,12 +104,16 @@ extension ReplicaCore {
         if !needsOwnSnapshots || limits.fitsSnapshot(disk, of: used) { letLogGo() }
     }
 
-    /// Why a command must be refused while an alarm is on.
+    /// Whether `refusal` can refuse anything.
+    var isScreening: Bool { !cluster.alarms.isEmpty || space.isTightForDeletions }
+
+    /// Why a command must be refused while an alarm is on, or room is short.
     func refusal(of payload: Bytes) -> StoreError? {
-        guard !cluster.alarms.isEmpty, let command = try? Command(decoding: payload) else {
-            return nil
-        }
+        guard isScreening, let command = try? Command(decoding: payload) else { return nil }
         if cluster.isCorrupt, command.isOfClients { return .corrupt }
-        return refusesGrowth && command.needsRoom && !settings.isEssential(command) ? .noSpace : nil
+        if refusesGrowth, command.needsRoom, !settings.isEssential(command) { return .noSpace }
+        // A command that has to wait is screened again.
+        let isHeld: Bool = raft?.role == .leader && isCongested
+        return isHeld || admitsDeletions(of: command) ? nil : .deletionTooLarge
     }
 }

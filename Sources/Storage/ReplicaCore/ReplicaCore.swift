@@ -118,7 +118,7 @@ public final class ReplicaCore {
         settings.hasReadLeases ? electionTicks * settings.heartbeatMilliseconds * 500_000 : 0
     }
 
-    private static let pacingNanoseconds: UInt64 = 2_000_000
+    private static let pacingNanoseconds: UInt64 = 4_000_000
 
     func raftConfiguration() -> Raft.Configuration {
         var configuration = Raft.Configuration(

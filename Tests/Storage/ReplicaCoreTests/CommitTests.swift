@@ -34,6 +34,20 @@ import WriteAheadLog
         #expect(keyspace.committedState?.revision == 3)
     }
 
+    @Test func `Large entries that change nothing bring a commit too`() throws {
+        let fixture = try CoreFixture(voters: 1) { $0.keyspace.buffer.commitBytes = 200_000 }
+        let keyspace = try #require(fixture.environment.keyspace)
+        let value = Bytes(repeating: 1, count: 70_000)
+        let conflict = CommitRequest(
+            guards: [.modRevision(key: [1], equals: 9)],
+            mutations: [.put(key: [1], value: value, lease: 0)])
+        for count in 1...3 {
+            try fixture.step([fixture.write(.commit(conflict))])
+            #expect((keyspace.committedState == keyspace.state) == (count == 3))
+        }
+        #expect(keyspace.revision == 1)
+    }
+
     @Test func `The buffer holds only a small part of the disk's spare room`() throws {
         let fixture = try CoreFixture(voters: 1)
         fixture.environment.disk = DiskSpace(freeBytes: 28 << 20, totalBytes: 64 << 20)

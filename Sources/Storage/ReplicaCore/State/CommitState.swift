@@ -14,9 +14,12 @@ struct CommitState {
     private var releasesLog: Bool = false
     /// The members have changed. A start decides by them whether peers can repair its files.
     var hasNewMembers: Bool = false
+    /// Of the entries that were applied since the last commit began. A start holds them in memory,
+    /// however little they have changed.
+    var tailBytes: Int = 0
     /// When the buffer was first seen to hold what no commit has taken.
     private var filledSince: MonotonicTime?
-    private var pausedUntil: MonotonicTime = MonotonicTime(nanoseconds: 0)
+    private var pausedUntil = MonotonicTime(nanoseconds: 0)
 
     /// - Parameter milliseconds: how long a change may wait.
     mutating func isDue(
@@ -25,13 +28,13 @@ struct CommitState {
         filledSince = load.bytes == 0 ? nil : filledSince ?? now
         guard runningSince == nil, now >= pausedUntil else { return false }
         return isLogWaiting || hasNewMembers || load.isPressing || load.committingBytes > 0
-            || load.bytes >= rules.commitBytes
+            || max(load.bytes, tailBytes) >= rules.commitBytes
             || filledSince.map { now.milliseconds(since: $0) >= milliseconds } ?? false
     }
 
     mutating func begin(at now: MonotonicTime) {
         assert(runningSince == nil, "one commit runs at a time")
-        (runningSince, filledSince, hasNewMembers) = (now, nil, false)
+        (runningSince, filledSince, hasNewMembers, tailBytes) = (now, nil, false, 0)
         releasesLog = exchange(&isLogWaiting, with: false)
     }
 

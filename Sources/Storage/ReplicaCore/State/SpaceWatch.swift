@@ -14,6 +14,10 @@ struct SpaceWatch {
     /// How much the keyspace's buffer may hold without a hurry: it takes its room on the disk only
     /// later, and other replicas on that disk count on the same room.
     var bufferBytesMax: UInt64 = .max
+    /// Deleting many keys might take more room than there is.
+    var isTightForDeletions: Bool = false
+    /// The room of the large deletions that were admitted, until that entry is applied.
+    var promised: (bytes: Int64, until: UInt64) = (0, 0)
     var shrinkAtTick: UInt64 = 0
     /// The replica takes no part in Raft until it has space. It is out of service, and no request
     /// waits in it.
