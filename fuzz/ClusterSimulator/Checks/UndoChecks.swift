@@ -274,6 +274,8 @@ extension Object {
         add(json["spec"], at: "spec")
         // The scheduler and the address allocator choose these.
         for path in ["spec.nodeName", "spec.clusterIP", "spec.clusterIPs[0]"] { found[path] = nil }
+        // A binding copies this one from the node.
+        if kind == .pod { found["labels.topology.kubernetes.io/zone"] = nil }
         return found
     }
 
