@@ -30,13 +30,15 @@ package struct HelpScreen {
     /// The answer to `martlet help all`.
     package static var allCommands: String {
         let end: String = "For an example and the flags, run `martlet COMMAND --help`."
-        return joined(groups(showsAll: true) + [[end]])
+        let manual: String = "The manual is in share/doc/martlet/html, under /usr or /usr/local."
+        return joined(groups(showsAll: true) + [[end, manual]])
     }
 
     /// If it leaves out a command or a flag, its last line says where to find them.
     package var text: String {
         if path.isEmpty {
-            let end: String = "For the others, such as backup and server, run `martlet help all`."
+            let end: String =
+                "For all commands, run `martlet help all`. For the manual, run `man martlet`."
             return Self.joined(opening(usage: ["<subcommand>"]) + Self.groups() + [[end]])
         }
         let children: [any ParsableCommand.Type] = Self.shown(command.configuration.subcommands)
