@@ -11,7 +11,7 @@ let isQuick: Bool = profile == "quick"
 let hot: [String] = words(
     "Basics Documents HTTP Store Raft LMDB WriteAheadLog Keyspace ReplicaCore Replica LocalStore "
         + "RemoteStore Backup EtcdMessages EtcdAPI Simulator Catalogue BackupPlanner"
-        + " BackupPlannerTests Watchdog KeyspaceInspection")
+        + " BackupPlannerTests Watchdog KeyspaceInspection store-bench")
 
 /// No request, packet or pod start spends time in these, so they are optimized for size.
 let cold: [String] = words(
