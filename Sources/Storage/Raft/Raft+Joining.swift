@@ -1,8 +1,12 @@
 /// Members that know nothing: those that are to be, and learners that lost what they had.
 extension Raft {
-    /// Without members this replica knows nothing yet: it never votes, and accepts only a snapshot,
-    /// which brings the members with it. So a new member starts.
+    /// Without members this replica knows nothing yet: it accepts only a snapshot, which brings
+    /// the members with it. So a new member starts.
     public var isBlank: Bool { membership.voters.isEmpty }
+
+    /// Whether this replica may vote. A blank one may only if it has lost its state and kept its
+    /// votes: its lost tail then stands in for its log.
+    var knowsPromises: Bool { !isBlank || lost != nil }
 
     /// Whether this replica may still become another member: it has promised nothing as this one,
     /// and no state is on its way into it.

@@ -73,7 +73,8 @@ extension Raft {
 
     private mutating func answerPreVote(_ message: Message, lastIndex: UInt64, lastTerm: UInt64) {
         let mayVote =
-            !isBlank && (message.term > term || vote == message.from || (vote == 0 && leader == 0))
+            knowsPromises
+            && (message.term > term || vote == message.from || (vote == 0 && leader == 0))
         let isGranted = mayVote && isUpToDate(lastIndex: lastIndex, lastTerm: lastTerm)
         output.messages.append(
             Message(
@@ -85,7 +86,7 @@ extension Raft {
         _ message: Message, lastIndex: UInt64, lastTerm: UInt64, isTransfer: Bool
     ) {
         let mayVote =
-            !isBlank && (isTransfer || !keepsVote)
+            knowsPromises && (isTransfer || !keepsVote)
             && (vote == message.from || (vote == 0 && leader == 0) || Mutant.isOn(.votesTwice))
         guard mayVote, isUpToDate(lastIndex: lastIndex, lastTerm: lastTerm) else {
             send(.voteResponse(granted: false), to: message.from)

@@ -350,7 +350,7 @@ public final class ReplicaCore {
         let applied = keyspace.appliedIndex
         defer { clock.appliedAtTick = applied }
         guard applied == clock.appliedAtTick, isStateKnown, !isBufferFull else { return }
-        do throws(KeyspaceError) { try keyspace.compactStep() } catch {
+        do throws(KeyspaceError) { try keyspace.compactStep(pulse: pulse) } catch {
             throw ReplicaFailure(error)
         }
     }
@@ -360,7 +360,7 @@ public final class ReplicaCore {
         guard isStateKnown, !space.isLow else { return false }
         guard !isBufferFull else { return true }
         do throws(KeyspaceError) {
-            return try keyspace.packStep()
+            return try keyspace.packStep(pulse: pulse)
         } catch {
             throw ReplicaFailure(error)
         }

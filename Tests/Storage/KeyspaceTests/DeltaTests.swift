@@ -161,10 +161,12 @@ extension SeededRandom {
             guard step % 25 == 24 else { continue }
             var watch = WatchRequest(.all, startRevision: revision)
             watch.wantsPrevious = true
-            #expect(try snapshot(small) == snapshot(plain))
             if step % 3 == 0 { try rebuild(small) }
             if step % 3 == 1 { try small.keyspace.defragment(in: small.directory.path + "/copy") }
             try check(small)
+            // Deltas have fewer chunks, so a compaction that is under way may be further.
+            for fixture in [plain, small] { while try fixture.keyspace.compactStep() {} }
+            #expect(try snapshot(small) == snapshot(plain))
             try plain.reopen()
             let listeners = [plain, small].map { Listener($0.keyspace.watch(watch)) }
             for listener in listeners { listener.pull() }

@@ -127,7 +127,7 @@ import Testing
         _ = try fixture.compact(fixture.keyspace.revision).get()
         var steps = 1
         while try fixture.keyspace.compactStep(records: 50) { steps += 1 }
-        #expect((8...12).contains(steps))
+        #expect((20...22).contains(steps))
         #expect((fixture.keyspace.fileUsage().bytesInUse < before / 10) == areDeleted)
         try ScrubberTests.scrub(fixture.keyspace)
     }

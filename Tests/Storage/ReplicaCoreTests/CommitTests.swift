@@ -195,7 +195,15 @@ import WriteAheadLog
         try FileSystem.removeTree(fixture.keyspacePath)
         // Its settings name nobody else.
         let again = try CoreFixture(voters: 1, in: scratch)
-        #expect(again.core.raft?.lost == .unknown && again.core.raft?.isBlank == true)
+        #expect(again.core.raft?.lost == .upTo(term: 1, index: 6))
+        #expect(again.core.raft?.isBlank == true)
+        // It elects only a member that has all that its log had, and only one in a term.
+        for (peer, last, isGranted) in [(UInt64(2), UInt64(5), false), (3, 6, true), (2, 7, false)]
+        {
+            let request = Message.Body.vote(lastIndex: last, lastTerm: 1, isTransfer: false)
+            try again.step([again.message(from: peer, term: 2, request)])
+            #expect(again.environment.messages.last?.body == .voteResponse(granted: isGranted))
+        }
     }
 
     @Test func `An inspector names the applied entries that a damaged log hides`() throws {

@@ -41,9 +41,9 @@ import Testing
             #expect(fixture.core.raft?.commitIndex == index)
         }
         #expect(fixture.core.raft?.progress.map(\.next) == [5, 4])
-        #expect(try sleep(fixture) == 3)
+        #expect(try sleep(fixture) == 6)
         #expect(fixture.core.raft?.progress.map(\.next) == [5, 5])
-        #expect(try sleep(fixture) > 3)
+        #expect(try sleep(fixture) > 6)
     }
 
     @Test func `Not with read leases or a short election timeout`() throws {

@@ -48,17 +48,17 @@ extension Keyspace {
     /// Carries on with removing what is compacted; true while there is more that may go: not what a
     /// snapshot has yet to read. For idle times: `apply` does it too.
     @discardableResult
-    public func compactStep() throws(KeyspaceError) -> Bool {
-        try compactStep(records: options.compactionRecordsPerStep)
+    public func compactStep(pulse: Pulse? = nil) throws(KeyspaceError) -> Bool {
+        try compactStep(records: options.compactionRecordsPerStep, pulse: pulse)
     }
 
-    public func compactStep(records: Int) throws(KeyspaceError) -> Bool {
+    public func compactStep(records: Int, pulse: Pulse? = nil) throws(KeyspaceError) -> Bool {
         let before = stored.withLock { $0 }
         guard before.isCompacting else { return false }
         let removable = readers.beginRemoval()
         defer { readers.endRemoval() }
         guard before.compactScan.revision <= removable else { return false }
-        try change { applier throws(KeyspaceError) in
+        try change(pulse: pulse) { applier throws(KeyspaceError) in
             try applier.removeCompacted(
                 records: records, chunksMax: Self.chunksPerRecord * records, through: removable)
         }

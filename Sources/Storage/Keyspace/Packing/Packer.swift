@@ -149,14 +149,14 @@ extension Keyspace {
     /// Carries on with packing old records; true while there may be more. The caller only moves
     /// chunks that another thread has compressed. Nothing changes that a client can read.
     @discardableResult
-    public func packStep() throws(KeyspaceError) -> Bool {
+    public func packStep(pulse: Pulse? = nil) throws(KeyspaceError) -> Bool {
         // A copy that is being made would not get the batch.
         guard backlog.withLock({ $0 == nil }) else { return true }
         do throws(KeyspaceError) {
             return try packer.step(revision: revision) {
                 batch throws(KeyspaceError) in
                 for part in batch.parts {
-                    try change { applier throws(KeyspaceError) in
+                    try change(pulse: pulse) { applier throws(KeyspaceError) in
                         try applier.move(part)
                     }
                 }
