@@ -41,9 +41,10 @@ extension ReplicaCore {
 
     /// The leader's snapshot is in place.
     func endDivergence(at index: UInt64) {
+        // Also where none was found yet: late reports must not judge a state by its predecessor.
+        hashes.comparison = HashComparison()
         guard divergence != nil else { return }
         divergence = nil
-        hashes.comparison = HashComparison()
         settings.notice("the state is the leader's as of entry \(index), and is served again")
     }
 }
