@@ -8,9 +8,9 @@ extension Simulation {
 
     /// In an eighth of the seeds, one founder acts as the previous release for half of the steps.
     private var olderMember: UInt64? {
-        guard options.seed % 8 == 5, scenario.replicas > 1, steps < options.steps / 2 else {
-            return nil
-        }
+        guard options.seed % 8 == 5, scenario.replicas > 1, steps < options.steps / 2,
+            !isOlderUpgraded
+        else { return nil }
         return member(scenario.replicas).id
     }
 
@@ -29,6 +29,8 @@ extension Simulation {
 
     func checkVersion(_ version: ClusterVersion, storedBy member: UInt64) {
         trace("member \(member) stores the cluster version \(version)")
+        // Left alone, it needs no announcement to find out that it is the new release.
+        if member == olderMember, committed.membership.all == [member] { isOlderUpgraded = true }
         guard violation == nil, let older = olderMember, older != member,
             committed.membership.contains(older)
         else { return }

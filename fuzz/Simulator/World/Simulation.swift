@@ -104,6 +104,8 @@ public final class Simulation {
     var heldUpUntil: UInt64 = 0
     /// Somebody's state was wrong: the alarm CORRUPT may come, which goes when everybody agrees.
     var wasSomebodyWrong = false
+    /// The member that acts as the previous release has ceased to.
+    var isOlderUpgraded: Bool = false
     /// The alarm CORRUPT stands since then.
     var corruptSince: UInt64?
     /// When a disk last was almost full: its member may have an alarm raised.
