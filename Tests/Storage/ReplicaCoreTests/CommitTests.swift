@@ -206,6 +206,29 @@ import WriteAheadLog
         }
     }
 
+    @Test func `A snapshot that conflicts with the log does not displace the keyspace`() throws {
+        let scratch = TemporaryDirectory()
+        let fixture = try CoreFixture(in: scratch) {
+            ($0.snapshotLogBytes, $0.logSegmentBytes) = (100_000, 65_536)
+        }
+        for key in UInt8(1)...6 { try fixture.follow([put(key, bytes: 60_000)]) }
+        try fixture.environment.releaseLog()
+        let tail = (UInt64(7)...8).map { Entry(term: 1, index: $0, payload: put(9).encode()) }
+        try fixture.step([
+            fixture.message(.append(prevIndex: 6, prevTerm: 1, entries: tail, commit: 6))
+        ])
+        fixture.end()
+        // The next leader's snapshot has arrived, and the log never got its mark.
+        try scratch.makeDirectory("leader")
+        let leader = try Keyspace.open(directory: scratch.path + "/leader")
+        defer { leader.stop() }
+        _ = try leader.apply((1...7).map { AppliedEntry(index: $0, term: 2, command: .nothing) })
+        _ = try ReplicaDirectory(scratch.path + "/replica-1").saveSnapshot(of: leader, clusterID: 7)
+        let again = try CoreFixture(in: scratch)
+        defer { again.end() }
+        #expect(try again.core.raft?.lost == nil && keys(again).count == 6)
+    }
+
     @Test func `An inspector names the applied entries that a damaged log hides`() throws {
         let scratch = TemporaryDirectory()
         try killedFollower(in: scratch)

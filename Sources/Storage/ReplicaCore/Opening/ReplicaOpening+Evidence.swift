@@ -120,31 +120,46 @@ extension ReplicaOpening {
                 if error.code == .unknownFormat { throw error }
                 continue
             }
-            if header.clusterID == settings.clusterID, try logLeads(from: index, to: applied) {
+            if header.clusterID == settings.clusterID,
+                try logLeads(from: index, term: header.term, to: applied)
+            {
                 return true
             }
         }
         guard applied == 0 || FileSystem.exists(directory.founders) else { return false }
-        return try logLeads(from: 0, to: applied)
+        return try logLeads(from: 0, term: 0, to: applied)
     }
 
-    private func logLeads(from index: UInt64, to applied: UInt64?) throws -> Bool {
-        guard let (previous, last) = try logSpan(behind: index) else { return false }
-        return previous <= index && last >= max(index, applied ?? 1)
+    /// A peer's snapshot that was never installed may be of another term than the log's entry.
+    private func logLeads(from index: UInt64, term: UInt64, to applied: UInt64?) throws -> Bool {
+        guard let span: LogSpan = try logSpan(behind: index) else { return false }
+        return span.previous <= index && span.last >= max(index, applied ?? 1)
+            && span.term ?? term == term
     }
+
+    /// The entries before and at the end of a part of the log, and the term of the one asked for.
+    typealias LogSpan = (previous: UInt64, last: UInt64, term: UInt64?)
 
     /// Of the segments that reach beyond `index`; nil if one of them is damaged.
-    func logSpan(behind index: UInt64) throws -> (previous: UInt64, last: UInt64)? {
-        var (previous, last): (UInt64, UInt64) = (.max, 0)
+    func logSpan(behind index: UInt64) throws -> LogSpan? {
+        var (previous, last, term): LogSpan = (.max, 0, nil)
+        func reach(_ entry: UInt64, term entryTerm: UInt64) {
+            last = entry
+            if entry == index { term = entryTerm }
+        }
         do throws(LogError) {
             _ = try LogScan.scan(
                 settings.makeLogFiles(directory.log), clusterID: settings.clusterID, behind: index,
-                begin: { before, _ in (previous, last) = (before, before) },
+                begin: { before, beforeTerm in
+                    previous = before
+                    reach(before, term: beforeTerm)
+                },
                 cut: { last = min(last, $0) },
                 visit: { record, _, _ in
-                    if case .entry(let entry) = record { last = entry.index }
+                    if case .entry(let entry) = record { reach(entry.index, term: entry.term) }
                     if case .snapshot(let mark) = record, mark.isInstalled {
-                        (previous, last) = (mark.index, mark.index)
+                        previous = mark.index
+                        reach(mark.index, term: mark.term)
                     }
                     return nil
                 })
@@ -152,6 +167,6 @@ extension ReplicaOpening {
             guard error.kind == .corrupt else { throw error }
             return nil
         }
-        return (previous, last)
+        return (previous, last, term)
     }
 }

@@ -56,7 +56,7 @@ extension ReplicaOpening {
     }
 
     /// Nothing is left to build on: the peers' state, or the leader's who waits for a new member.
-    private func beginAnew(skipping span: (previous: UInt64, last: UInt64)?) throws -> State {
+    private func beginAnew(skipping span: LogSpan?) throws -> State {
         let hasPeers: Bool = try hasPeers(directory.notedMembers) || settings.members.count > 1
         var (log, recovered) = try openLog(applied: span?.last ?? 0, 0, hasPeers: hasPeers)
         if recovered.previousIndex != 0 {
