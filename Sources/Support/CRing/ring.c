@@ -38,6 +38,9 @@ int martlet_ring_notifier(const struct martlet_ring *ring) { return ring->notifi
 
 bool martlet_ring_write(struct martlet_ring *ring, int file, const void *bytes, uint32_t count,
                         uint64_t offset, bool syncs) {
+    // A worker that outlasted the last completion has queued the release of its request. The kernel
+    // notifies only for the first item of that queue, so this write would end in silence.
+    io_uring_get_events(&ring->queues);
     struct io_uring_sqe *request = io_uring_get_sqe(&ring->queues);
     if (request == NULL) return false;
     io_uring_prep_write(request, file, bytes, count, offset);
