@@ -30,6 +30,7 @@ func reportingErrors(
         try await body()
     } catch let error where !(error is ExitCode) {
         let error = HostError(wrapping: error)
+        ProcessLog.close()
         reportError(error)
         link?.send(.failed(advised(error.message, error.remedy)))
         throw ExitCode(error.exitCode)

@@ -10,12 +10,15 @@ package final class LogOutput: Sendable {
         var isWriting: Bool = false
         var kept: Bytes = []
         var droppedLines: Int = 0
+        var isClosed: Bool = false
     }
 
     private static let keptBytesMax: Int = 1 << 20
 
     private let queue: DispatchQueue = DispatchQueue(label: "log")
     private let state: Locked<State> = Locked(State())
+    /// Entered for as long as `isWriting` holds.
+    private let writing: DispatchGroup = DispatchGroup()
     private let write: @Sendable (Bytes) -> Void
     private let noteLoss: @Sendable (_ lines: Int) -> Void
 
@@ -30,7 +33,11 @@ package final class LogOutput: Sendable {
     /// Waits for no other caller. A line is dropped only if a mebibyte is already kept.
     package func append(_ line: Bytes) {
         let isOwn: Bool = state.withLock { state in
-            guard exchange(&state.isWriting, with: true) else { return true }
+            guard !state.isClosed else { return false }
+            guard exchange(&state.isWriting, with: true) else {
+                writing.enter()
+                return true
+            }
             if state.kept.count < Self.keptBytesMax {
                 state.kept += line
             } else {
@@ -43,12 +50,18 @@ package final class LogOutput: Sendable {
         passOn()
     }
 
+    /// Waits until the lines so far are written, and drops all later ones.
+    package func close() {
+        state.withLock { $0.isClosed = true }
+        writing.wait()
+    }
+
     private func passOn() {
         let left: State = state.withLock { state in
-            let next = State(isWriting: !state.kept.isEmpty)
+            let next = State(isWriting: !state.kept.isEmpty, isClosed: state.isClosed)
             return exchange(&state, with: next)
         }
-        guard !left.kept.isEmpty else { return }
+        guard !left.kept.isEmpty else { return writing.leave() }
         queue.async {
             self.write(left.kept)
             if left.droppedLines > 0 { self.noteLoss(left.droppedLines) }

@@ -21,6 +21,10 @@ package enum ProcessLog {
         if let bytes: Bytes = line(level, text) { output.append(bytes) }
     }
 
+    /// Call it before the error that ends the process. Tasks that are still running may complain
+    /// of the shutdown, and their lines would hide its cause.
+    package static func close() { output.close() }
+
     /// Blocks.
     package static func write(_ level: Logger.Level, _ text: String, to descriptor: Int32) {
         guard let bytes: Bytes = line(level, text) else { return }

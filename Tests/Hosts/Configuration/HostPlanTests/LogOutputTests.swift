@@ -17,6 +17,27 @@ struct LogOutputTests {
         }
     }
 
+    @Test func `Nothing is written once the log is closed, however many threads go on`() {
+        let written: Locked<Int> = Locked(0)
+        let output = LogOutput { line in
+            written.withLock { $0 += line.count }
+        } noteLoss: { _ in
+            Issue.record("nothing is lost")
+        }
+        let atClose: Locked<Int> = Locked(0)
+        DispatchQueue.concurrentPerform(iterations: 4) { thread in
+            for number in 1...2000 {
+                output.append([1])
+                guard thread == 0, number == 1000 else { continue }
+                output.close()
+                atClose.withLock { $0 = written.withLock { $0 } }
+            }
+        }
+        output.close()
+        #expect(atClose.withLock { $0 } >= 1000)
+        #expect(written.withLock { $0 } == atClose.withLock { $0 })
+    }
+
     @Test func `A blocked write holds nobody else up, and later lines are kept or counted`() {
         let (blocked, thaw) = (DispatchSemaphore(value: 0), DispatchSemaphore(value: 0))
         let noted = DispatchSemaphore(value: 0)
