@@ -278,6 +278,8 @@ def check_arguments(arguments: argparse.Namespace) -> None:
         sys.exit("--row needs --only sustained")
     if arguments.record and arguments.scale != 1:
         sys.exit("--scale is for trying out: its figures are not recorded")
+    if bench_sustained.PREVIOUS in chosen_sections(arguments) and arguments.scale != 1:
+        sys.exit("the previous release stands beside etcd's recorded figures, so it has no --scale")
     if arguments.record and is_sustained(arguments) and not etcd_version().startswith("3.6."):
         sys.exit("the sustained rows are recorded beside etcd 3.6; set MARTLET_TEST_ETCD_FOLDER")
 
@@ -307,6 +309,8 @@ def run(arguments):
                      if not word.startswith("--row") and word not in arguments.row]
             record(table, {section: lines}, words, markdown=view.markdown,
                    is_part=bool(plan.rows))
+            if section == bench_sustained.CURRENT:
+                bench_sustained.record_summary(f"etcd {etcd_version()}")
     if arguments.csv:
         table.write(arguments.csv)
 

@@ -1,6 +1,6 @@
 """The sections `sustained` and `sustained-previous` of tools/bench store.
 
-Each row fills a new store, and then writes several times its size with compactions. Only the store
+Each kind of value fills a new store, on which its rows then write with compactions. Only the store
 that is measured runs. See docs/performance/store.md for the method."""
 
 import os
@@ -8,7 +8,9 @@ import shutil
 import subprocess
 import sys
 import tempfile
+from collections.abc import Iterator
 from contextlib import closing
+from itertools import count
 from pathlib import Path
 from typing import NamedTuple
 
@@ -20,6 +22,7 @@ from bench_peer import Peer
 from bench_programs import ROOT
 from bench_table import KINDS, SUSTAINED, Table
 from cluster import BINARIES
+from real_record import put_block
 from sustained_counts import build_library
 from sustained_loads import COMPACTIONS_MIN, Values, Writer
 from sustained_meter import Meter
@@ -29,10 +32,9 @@ from sustained_report import Column
 CURRENT, PREVIOUS = SUSTAINED
 PROGRAMS: dict[str, Path] = {CURRENT: BINARIES / "martlet",
                              PREVIOUS: ROOT / ".build/previous/martlet"}
-# Four intervals write the store's size once.
-INTERVALS = 16
+INTERVALS = 6
 WORKLOADS = 32
-QUIET_SECONDS = 3
+QUIET_SECONDS = 2
 TRACED = {report.SYSTEM_CALLS: bench_perf.SYSTEM_CALLS, report.SLEEPS: bench_perf.SLEEPS}
 
 
@@ -42,6 +44,11 @@ class Load(NamedTuple):
     # None stands for the clients of the real kube-apiserver.
     in_flight: int | None
     is_encrypted: bool = False
+
+    @property
+    def store(self) -> tuple[int, bool]:
+        """Loads with the same values run on one store, one after the other."""
+        return self.size, self.is_encrypted
 
 
 LOADS = [
@@ -85,30 +92,66 @@ def measure(peer: Peer, write: Writer, scale: float) -> dict[Column, float]:
             **{column: total / traced.writes for column, total in counts.items()}}
 
 
-def run_load(peer: Peer, load: Load, recordings: dict[int, Recording],
-             scale: float) -> dict[Column, float]:
-    values, filler = (values_of(size, load.is_encrypted, recordings)
-                      for size in (load.size, SIZES[0]))
+def run_loads(peer: Peer, loads: list[Load], recordings: dict[int, Recording],
+              scale: float) -> Iterator[dict[Column, float]]:
+    """Fills the store that the loads share, and measures each."""
+    size, is_encrypted = loads[0].store
+    values, filler = (values_of(one, is_encrypted, recordings) for one in (size, SIZES[0]))
     objects = sustained_loads.fill(peer, values, filler, scale)
-    with (sustained_loads.api_server_pods(peer, values.mean_bytes, scale) if load.in_flight is None
-          else sustained_loads.updates(peer, values, objects, load.in_flight, scale)) as write:
-        return measure(peer, write, scale)
+    # The fill has the seed 1. With it, the objects would be updated in the order of their creation.
+    seeds = count(2)
+    for load in loads:
+        with (sustained_loads.api_server_pods(peer, scale) if load.in_flight is None else
+              sustained_loads.updates(peer, values, objects, load.in_flight, scale, seeds)) as write:
+            figures = measure(peer, write, scale)
+        yield figures
+
+
+def chosen_loads(rows: list[str]) -> list[Load]:
+    for row in rows:
+        if not any(load.name.startswith(row) for load in LOADS):
+            sys.exit(f"no row starts with {row!r}: {'; '.join(load.name for load in LOADS)}")
+    return [load for load in LOADS if not rows or load.name.startswith(tuple(rows))]
+
+
+def read_record(root: Path) -> Table:
+    table = Table()
+    table.read(root / "docs/performance/store.csv", without=[])
+    return table
+
+
+def record_summary(peer: str, root: Path = ROOT) -> None:
+    """Writes the README's figures from the recorded rows."""
+    put_block(root / "README.md", f"tools/bench store --only {CURRENT}",
+              report.summary(read_record(root), CURRENT, peer))
+
+
+def add_recorded_etcd(table: Table, loads: list[Load], root: Path = ROOT) -> None:
+    """Both releases stand beside the same run of etcd."""
+    recorded = read_record(root)
+    for load in loads:
+        if load.name not in report.loads(recorded, CURRENT):
+            sys.exit(f"first: tools/bench store --only {CURRENT} --record --row '{load.name}'")
+        report.add(table, "etcd", load.name, report.figures(recorded, CURRENT, "etcd", load.name),
+                   has_goals=False)
 
 
 def run(table: Table, members: int, scale: float, rows: list[str]) -> None:
     """`scale` is the share of the store's size. If there are `rows`, only those loads run whose
     names start with one of them."""
-    loads = [load for load in LOADS if not rows or load.name.startswith(tuple(rows))]
-    for row in rows:
-        if not any(load.name.startswith(row) for load in loads):
-            sys.exit(f"no row starts with {row!r}: {'; '.join(load.name for load in LOADS)}")
+    loads, is_current = chosen_loads(rows), table.section == CURRENT
+    if not is_current:
+        add_recorded_etcd(table, loads)
     with tempfile.TemporaryDirectory(prefix="martlet-sustained-") as folder:
         preload = {"LD_PRELOAD": str(build_library(Path(folder)))}
         recordings = record_objects(Path(folder), max(2, round(WORKLOADS * min(1, scale))))
-        for load in loads:
-            for kind in KINDS:
+        for store in dict.fromkeys(load.store for load in loads):
+            shared = [load for load in loads if load.store == store]
+            for kind in KINDS if is_current else ("martlet",):
                 with closing(Peer(kind, members, PROGRAMS[table.section], has_tls=True,
                                   environment=preload if kind == "martlet" else {})) as peer:
-                    report.add(table, kind, load.name, run_load(peer, load, recordings, scale),
-                               has_goals=table.section == CURRENT)
-            print(*report.load_lines(table, table.section, load.name), sep="\n", flush=True)
+                    for load, figures in zip(shared, run_loads(peer, shared, recordings, scale),
+                                             strict=True):
+                        report.add(table, kind, load.name, figures, has_goals=is_current)
+            for load in shared:
+                print(*report.load_lines(table, table.section, load.name), sep="\n", flush=True)

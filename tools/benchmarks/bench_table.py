@@ -11,7 +11,7 @@ import subprocess
 
 FOLDER = pathlib.Path(__file__).resolve().parents[2] / "docs" / "performance"
 KINDS = ("martlet", "etcd")
-# These take hours, so they run only when they are named. The second is of the previous release.
+# These take long, so they run only when they are named. The second is of the previous release.
 SUSTAINED = ("sustained", "sustained-previous")
 # In the order of the record.
 SECTIONS = ("kubernetes", "throughput", "watch", "list", "heat", "leases", "gap", "memory", "start",

@@ -1,4 +1,4 @@
-"""Measures every figure of the README in one run, on the optimized programs and against etcd 3.6.
+"""Measures the headline figures in one run, on the optimized programs and against etcd 3.6.
 
 It needs root and an otherwise idle machine, and MARTLET_TEST_ETCD_FOLDER must hold etcd and
 etcdctl. Nothing is recorded unless every part has finished undisturbed."""

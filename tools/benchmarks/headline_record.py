@@ -5,7 +5,6 @@ from pathlib import Path
 
 import bench_table
 import real_record
-from bench_kubernetes import API_SERVER_ROW
 from figure_text import amount, table
 from figures import Figures
 from real_results import Results
@@ -49,26 +48,11 @@ def store_rows(run: Run) -> list[list[str]]:
             for title, row in rows.items()]
 
 
-def kubernetes_rows(run: Run) -> list[list[str]]:
-    """The median and the worst of the Kubernetes loads by their ratios, and the real API server."""
-    loads = run.store.of("kubernetes")
-    api_server = loads.pop(API_SERVER_ROW)
-    ranked = sorted(loads.items(), key=lambda item: item[1].ratio())
-    chosen = {"median": ranked[(len(ranked) - 1) // 2], "worst": ranked[0]}
-    rows = [(f"{name.removesuffix(', requests/s')} ({rank} of {len(ranked)} bursts)", row,
-             "a second") for rank, (name, row) in chosen.items()]
-    rows.append(("the store's CPU for a write of kube-apiserver", api_server, "ms"))
-    return [[title, f"etcd {run.etcd}", *compared(row.median("martlet"), row.median("etcd"), unit)]
-            for title, row, unit in rows]
-
-
 def summary(run: Run) -> str:
-    """The README's table: the whole cluster, and the store under Kubernetes' load."""
-    rows = [[row.figure, "upstream", *compared(row.martlet, row.upstream, row.unit)]
-            for row in run.cluster.rows]
-    rows += kubernetes_rows(run)
-    return table(["figure", "Martlet", "peer", "the peer's figure"], [
-        [figure, ours, peer, theirs] for figure, peer, ours, theirs, _ in rows])
+    """The README's table of a whole cluster. That of the store comes from the sustained rows."""
+    return table(["a whole cluster", "Martlet", "upstream"], [
+        [row.figure, *compared(row.martlet, row.upstream, row.unit)[:2]]
+        for row in run.cluster.rows])
 
 
 def blocks(run: Run) -> dict[tuple[str, str], str]:

@@ -3,7 +3,8 @@
 Both times count from the start of its process, after `member add`. The goal for the first is 2 s,
 and for the second three times a plain, synced copy of the leader's keyspace file.
 Afterwards every stored version is read from both members and compared with what was put.
-First of all, the only member is killed and started again, which reads its whole keyspace file.
+First of all, the only member is killed and started again, which reads its whole keyspace file:
+once from the page cache, and once from the disk, as after a power cut.
 It needs about six times the store's size on the disk of TMPDIR.
 """
 
@@ -59,6 +60,12 @@ def wait_until_served(members: Members, number: int, megabytes: int) -> None:
 
 def snapshot_files(members: Members, number: int) -> list[pathlib.Path]:
     return list(pathlib.Path(members.data(number)).glob("replica-*/snapshots/*"))
+
+
+def drop_from_cache(folder: pathlib.Path) -> None:
+    for path in filter(pathlib.Path.is_file, folder.rglob("*")):
+        with path.open("rb") as file:
+            os.posix_fadvise(file.fileno(), 0, 0, os.POSIX_FADV_DONTNEED)
 
 
 def copy_seconds(members: Members) -> float:
@@ -121,12 +128,15 @@ def main(arguments: list[str]) -> int:
         value = fill(members, megabytes)
         wait_for("its own snapshot", lambda: all(
             path.suffix != ".new" for path in snapshot_files(members, 1)), seconds=PATIENCE_SECONDS)
-        os.sync()
-        members.stop(1, signal.SIGKILL)
-        start = time.monotonic()
-        members.start(1, alone)
-        wait_until_served(members, 1, megabytes)
-        print(f"{megabytes} MB, serving again after kill -9: {time.monotonic() - start:.2f} s")
+        for is_cached, event in (True, "kill -9"), (False, "kill -9, with nothing cached"):
+            members.stop(1, signal.SIGKILL)
+            os.sync()
+            if not is_cached:
+                drop_from_cache(pathlib.Path(members.data(1)))
+            start = time.monotonic()
+            members.start(1, alone)
+            wait_until_served(members, 1, megabytes)
+            print(f"{megabytes} MB, serving again after {event}: {time.monotonic() - start:.2f} s")
         copies = sorted(copy_seconds(members) for _ in range(3))
         copy = statistics.median(copies)
         print(f"a plain, synced copy: {copy:.2f} s (median of three, {copies[0]:.2f} to"

@@ -10,17 +10,22 @@ from dataclasses import dataclass
 from itertools import count
 from typing import Any, NamedTuple
 
-from bench_kubernetes import WRITES_PER_POD, api_server, checked_writes
+from bench_kubernetes import API_CLIENTS, api_server, checked_writes
 from bench_load import load
 from bench_peer import Peer
 
 STORE_BYTES = 1_000_000_000
 KEYS_MIN = 50_000
-# The writes between two compactions add this share of the store's size.
-INTERVAL_SHARE = 0.25
-API_SERVER_INTERVAL_SECONDS = 60
+# The writes between two compactions add this share of the store's size, unless they would be more
+# than so many: with one request in flight, and with more.
+INTERVAL_SHARE = 0.125
+SERIAL_INTERVAL_WRITES_MAX = 5000
+INTERVAL_WRITES_MAX = 20_000
+API_SERVER_INTERVAL_SECONDS = 15
+# The clients of kube-apiserver get their pods in batches, between which they look at the clock.
+API_SERVER_BATCH_PODS = 400
 COMPACTIONS_MIN = 3
-FILL_IN_FLIGHT = 64
+FILL_IN_FLIGHT = 256
 # The number of writes ends a run. This only ends one that hangs.
 LIMIT_MILLISECONDS = 6 * 3_600_000
 
@@ -58,8 +63,9 @@ def population(mean_bytes: float, filler_bytes: float, scale: float) -> tuple[in
     return objects, max(0, keys - objects)
 
 
-def interval_writes(mean_bytes: float, scale: float) -> int:
-    return math.ceil(scale * STORE_BYTES * INTERVAL_SHARE / mean_bytes)
+def interval_writes(mean_bytes: float, in_flight: int, scale: float) -> int:
+    most = SERIAL_INTERVAL_WRITES_MAX if in_flight == 1 else INTERVAL_WRITES_MAX
+    return math.ceil(scale * min(most, STORE_BYTES * INTERVAL_SHARE / mean_bytes))
 
 
 def fill(peer: Peer, values: Values, filler: Values, scale: float) -> int:
@@ -73,12 +79,10 @@ def fill(peer: Peer, values: Values, filler: Values, scale: float) -> int:
 
 
 @contextmanager
-def updates(peer: Peer, values: Values, objects: int, in_flight: int,
-            scale: float) -> Iterator[Writer]:
+def updates(peer: Peer, values: Values, objects: int, in_flight: int, scale: float,
+            seeds: Iterator[int]) -> Iterator[Writer]:
     """Guarded updates with watches, lists and compactions, from store-bench."""
-    interval = interval_writes(values.mean_bytes, scale)
-    # The fill has the seed 1. With it, the objects would be updated in the order of their creation.
-    seeds = count(2)
+    interval = interval_writes(values.mean_bytes, in_flight, scale)
 
     def write(intervals: int, around: AbstractContextManager[None], _: int) -> Outcome:
         report = load(peer, "kubernetes", 1, in_flight, LIMIT_MILLISECONDS, around=around,
@@ -100,10 +104,10 @@ def api_server_compactions(peer: Peer) -> int:
 
 
 @contextmanager
-def api_server_pods(peer: Peer, pod_bytes: float, scale: float) -> Iterator[Writer]:
+def api_server_pods(peer: Peer, scale: float) -> Iterator[Writer]:
     """Pods that come and go through the real kube-apiserver, which compacts by the clock."""
     seconds = math.ceil(scale * API_SERVER_INTERVAL_SECONDS)
-    pods = math.ceil(interval_writes(pod_bytes, scale) / WRITES_PER_POD)
+    pods = max(API_CLIENTS, math.ceil(scale * API_SERVER_BATCH_PODS))
     batches = (range(first, first + pods) for first in count(0, pods))
 
     def write(intervals: int, around: AbstractContextManager[None], compactions: int) -> Outcome:

@@ -65,8 +65,7 @@ class Meter:
     @contextmanager
     def measuring(self) -> Iterator[None]:
         """Includes the work that the load leaves behind, and none that was left before it."""
-        self.peer.settled_cpu_seconds(self.quiet_seconds)
-        saved, before = snapshots(self.peer), counters(self.peer, self.quiet_seconds)
+        before, saved = counters(self.peer, self.quiet_seconds), snapshots(self.peer)
         with sampling(lambda: max(map(allocated_bytes, self.peer.member_directories())),
                       DISK_SAMPLE_SECONDS) as disk:
             yield

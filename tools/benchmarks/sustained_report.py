@@ -54,7 +54,15 @@ def add(table: Table, kind: str, load: str, figures: Mapping[Column, float],
 
 
 def loads(table: Table, section: str) -> list[str]:
-    return list(dict.fromkeys(name.split(": ")[1] for name in table.of(section)))
+    names = dict.fromkeys(name.split(": ")[1] for name in table.of(section))
+    return sorted(names, key=lambda name: name == API_SERVER)
+
+
+def figures(table: Table, section: str, kind: str, load: str) -> dict[Column, float]:
+    """Leaves out what is not counted for that kind."""
+    medians = {column: table.rows[figure_name(section, load, column)].median(kind)
+               for column in (*RESULTS, *COUNTS, *EXTENT)}
+    return {column: value for column, value in medians.items() if value is not None}
 
 
 def comparison(row: Row, column: Column) -> str:
@@ -93,3 +101,30 @@ def markdown(table: Table, section: str) -> str:
 
     summary = lines(table, section, with_goal=False)
     return "\n\n".join([part(RESULTS), *summary, part(COUNTS), part(EXTENT)]) + "\n"
+
+
+def is_behind(row: Row) -> bool:
+    return bool(row.ratio() < 1 if row.better == "more" else row.ratio() > 1)
+
+
+def summary(table: Table, section: str, peer: str) -> str:
+    """The README's table: the median and the worst rate, the real API server, and every figure in
+    which etcd is ahead."""
+    def row(load: str, column: Column) -> Row:
+        return table.rows[figure_name(section, load, column)]
+
+    def line(title: str, load: str, column: Column) -> list[str]:
+        return [title, *(amount(row(load, column).median(kind)) for kind in KINDS)]
+
+    names = loads(table, section)
+    ranked = sorted((load for load in names if load != API_SERVER),
+                    key=lambda load: row(load, RATE).ratio())
+    chosen = {"median": ranked[(len(ranked) - 1) // 2], "worst": ranked[0]} if ranked else {}
+    found = [line(f"updates a second: {load} ({rank} of {len(ranked)} loads)", load, RATE)
+             for rank, load in chosen.items()]
+    if API_SERVER in names:
+        found.append(line("the store's CPU µs for a write of kube-apiserver", API_SERVER, CPU))
+    found += [line(f"{column.title}: {load} (etcd is ahead)", load, column)
+              for load in names for column in RESULTS
+              if is_behind(row(load, column))]
+    return markdown_table(["sustained load on a store of 1 GB", "Martlet", peer], found)

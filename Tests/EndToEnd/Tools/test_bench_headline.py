@@ -55,7 +55,7 @@ class HeadlineTests(unittest.TestCase):
                                   others_seconds=mock.Mock(side_effect=[0, during] * 6))):
             return headline.measure("abcd1234", "3.6.99", [])
 
-    def test_a_record_fills_every_block_of_the_readme_and_touches_nothing_else(self):
+    def test_a_record_fills_its_blocks_and_touches_nothing_else(self):
         shutil.copytree(ROOT / "docs/performance", self.root / "docs/performance")
         for page in ("README.md", "docs/PERFORMANCE.md"):
             shutil.copy(ROOT / page, self.root / page)
@@ -68,13 +68,12 @@ class HeadlineTests(unittest.TestCase):
             self.assertEqual(block.split(old), block.split(new), page)
             self.assertIn("commit abcd1234", new, page)
         readme = (self.root / "README.md").read_text()
-        for old in block.findall((ROOT / "README.md").read_text()):
-            self.assertNotIn(old, readme)
+        (old,) = (text for text in block.findall((ROOT / "README.md").read_text())
+                  if "headline" in text)
+        self.assertNotIn(old, readme)
         for page, texts in {
-            "README.md": ["| cluster | 0.5 s | upstream | 2 s |",
-                          "| load 5000 (median of 3 bursts) | 5,000 a second | etcd 3.6.99 |",
-                          "| load 3000 (worst of 3 bursts) | 3,000 a second |",
-                          "kube-apiserver | 500 ms | etcd 3.6.99 | 2,000 ms |"],
+            "README.md": ["| cluster | 0.5 s | 2 s |"],
+            "docs/performance/store.md": ["| load 5000, requests/s | 5,000 | 2,000 | 2.50x |"],
             "docs/performance/cluster.md": ["| cluster | 0.5 s | 2 s | 0.25x |",
                                             "| memory | 1,234 MB | 0 MB |  |"],
             "docs/PERFORMANCE.md": [

@@ -24,7 +24,7 @@ import sustained_report as report
 from bench_kubernetes import APIServer, api_server, send
 from bench_load import load
 from bench_peer import Peer
-from bench_sustained import LOADS
+from bench_sustained import LOADS, add_recorded_etcd, record_summary
 from bench_table import KINDS, SUSTAINED, Table, record
 from real_servers import missing_peer
 from sustained_counts import build_library, read_counts
@@ -52,7 +52,11 @@ class SizeTests(unittest.TestCase):
             objects, fillers = loads.population(mean, filler, scale=1)
             self.assertGreaterEqual(objects + fillers, 50_000, seed)
             self.assertAlmostEqual(objects * mean + fillers * filler, 1e9, delta=mean, msg=seed)
-            self.assertAlmostEqual(4 * loads.interval_writes(mean, 1) * mean, 1e9, delta=4 * mean)
+
+    def test_an_interval_adds_an_eighth_of_the_store_or_has_its_most_writes(self):
+        self.assertEqual([loads.interval_writes(size, in_flight, 1)
+                          for size in (2000, 10_000, 50_000) for in_flight in (1, 8)],
+                         [5000, 20_000, 5000, 12_500, 2500, 2500])
 
     def test_disk_space_leaves_out_holes(self):
         folder = scratch(self)
@@ -163,6 +167,39 @@ class ReportTests(unittest.TestCase):
         self.assertIn(f"| {LOADS[0].name} | 10 / 10", text)
         self.assertIn(f"| {LOADS[1].name} | 77 / 77", text)
         self.assertNotIn(f"| {LOADS[1].name} | 20 / 10", text)
+
+    def recorded(self, table):
+        """A checkout whose record has only these rows."""
+        root = scratch(self)
+        (root / "docs/performance").mkdir(parents=True)
+        shutil.copy(ROOT / "README.md", root)
+        table.write(root / "docs/performance/store.csv")
+        return root
+
+    def test_the_readme_gets_the_median_the_worst_and_every_figure_where_etcd_is_ahead(self):
+        table = self.table("sustained")
+        for name, row in table.rows.items():
+            if row.better == "less" and name != f"sustained: {LOADS[3].name}: MB on disk":
+                row.rounds["martlet"][0].value = 2
+        root = self.recorded(table)
+        record_summary("etcd 3.6.99", root)
+        self.assertIn("\n".join([
+            "| sustained load on a store of 1 GB | Martlet | etcd 3.6.99 |", "|---|---|---|",
+            f"| updates a second: {LOADS[5].name} (median of 12 loads) | 60 | 10 |",
+            f"| updates a second: {LOADS[0].name} (worst of 12 loads) | 10 | 10 |",
+            "| the store's CPU µs for a write of kube-apiserver | 2 | 10 |",
+            f"| MB on disk: {LOADS[3].name} (etcd is ahead) | 40 | 10 |", "<!-- end -->"]),
+            (root / "README.md").read_text())
+
+    def test_the_previous_release_stands_beside_the_recorded_etcd(self):
+        table = Table()
+        table.section = "sustained-previous"
+        add_recorded_etcd(table, LOADS[1:2], self.recorded(self.table("sustained")))
+        report.add(table, "martlet", LOADS[1].name, dict.fromkeys(COLUMNS, 15), has_goals=False)
+        self.assertIn("  writes/s: 15 / 10 (1.50x)",
+                      report.load_lines(table, table.section, LOADS[1].name))
+        with self.assertRaisesRegex(SystemExit, "first: .* --row '2 KiB, 1 in flight'"):
+            add_recorded_etcd(table, LOADS, self.recorded(Table()))
 
     def test_the_sustained_rows_run_only_when_they_are_named(self):
         self.assertFalse(bench_etcd.is_sustained(mock.Mock(only=None)))
@@ -277,7 +314,7 @@ class CommandTests(unittest.TestCase):
     @unittest.skipUnless(os.geteuid() == 0 and shutil.which("perf"), "needs root and perf")
     def test_a_trial_measures_every_column_of_both_stores(self):
         path = scratch(self) / "rounds.csv"
-        rows = ["32 KiB, 8 in flight", report.API_SERVER]
+        rows = ["8 KiB, 8 in flight", report.API_SERVER]
         done = self.bench("--scale=0.001", "--members=1", f"--csv={path}",
                           *(f"--row={row}" for row in rows))
         self.assertEqual(done.returncode, 0, done.stderr)
