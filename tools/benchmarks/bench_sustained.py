@@ -101,8 +101,9 @@ def run_loads(peer: Peer, loads: list[Load], recordings: dict[int, Recording],
     # The fill has the seed 1. With it, the objects would be updated in the order of their creation.
     seeds = count(2)
     for load in loads:
-        with (sustained_loads.api_server_pods(peer, scale) if load.in_flight is None else
-              sustained_loads.updates(peer, values, objects, load.in_flight, scale, seeds)) as write:
+        writer = (sustained_loads.api_server_pods(peer, scale) if load.in_flight is None else
+                  sustained_loads.updates(peer, values, objects, load.in_flight, scale, seeds))
+        with writer as write:
             figures = measure(peer, write, scale)
         yield figures
 

@@ -111,7 +111,8 @@ def summary(table: Table, section: str, peer: str) -> str:
     """The README's table: the median and the worst rate, the real API server, and every figure in
     which etcd is ahead."""
     def row(load: str, column: Column) -> Row:
-        return table.rows[figure_name(section, load, column)]
+        found: Row = table.rows[figure_name(section, load, column)]
+        return found
 
     def line(title: str, load: str, column: Column) -> list[str]:
         return [title, *(amount(row(load, column).median(kind)) for kind in KINDS)]

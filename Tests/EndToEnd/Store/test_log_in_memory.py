@@ -1,4 +1,4 @@
-"""On tmpfs, a write through io_uring ends within the kernel's worker, and races with its wake-up."""
+"""On tmpfs, a write through io_uring ends in the kernel's worker, and races with its wake-up."""
 
 import sys
 import tempfile
