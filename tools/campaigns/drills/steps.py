@@ -29,7 +29,7 @@ INCOMPLETE = 3
 TROUBLE_SECONDS = 11
 # The manifest folder acts on what two readings, a second apart, agree on.
 MISHAP_SECONDS = 5
-# Below the store's alarm, and above the threshold for eviction.
+# Below the store's alarm and the threshold for eviction, but every write still has room.
 NEARLY_FULL_BYTES = 90 << 20
 
 
@@ -233,10 +233,12 @@ class Operator:
         self.work_through_trouble()
         ballast.unlink()
         self.site.note(f"the disk of {name} has room again")
-        if extent == "fully":
-            # DiskPressure would keep pods off the node for another five minutes.
-            host.halt()
-            self.cluster.resume([host])
+        if extent == "nearly":
+            self.site.until("the space alarm stays", lambda: require(
+                self.cluster.servers[0].shell("martlet store alarm list") == (0, "")))
+        # DiskPressure would keep pods off the node for another five minutes.
+        host.halt()
+        self.cluster.resume([host])
 
     def do_disturb(self, fault: Fault, name: str) -> None:
         host = self.hosts[name]
