@@ -355,8 +355,8 @@ let modules: [Target] = [
         "KubernetesClient Reconciling RemoteStore Logging NIOCore NIOPosix"),
     // The library for testing plugins.
     module("Libraries/MartletTesting", "MartletPlugin Sandbox"),
-    // The library that embeds a replica.
-    module("Libraries/MartletStore", "LocalStore NIOCore NIOPosix"),
+    // The store as a library: embedded, as a client, or in memory.
+    module("Libraries/MartletStore", "Backup LocalStore RemoteStore NIOCore NIOPosix"),
     // The backups that exist, with one verdict on each copy of a claim; pure.
     module("Plugins/Backups/Catalogue", "Basics"),
     // Decides the next work on backups, as a pure function.
@@ -503,7 +503,7 @@ let unitTests: [Target] = [
     tests("LMDB", "LMDB"),
     tests("Maintenance", "Maintenance TestSupport"),
     tests("ManifestFolder", "ManifestFolder"),
-    tests("MartletStore", "MartletStore PKI TestSupport"),
+    tests("MartletStore", "EtcdAPI MartletStore PKI TestSupport NIOCore NIOPosix"),
     tests("ResticRepair", "ResticRepair"),
     tests("Migration", "Migration Crypto CryptoExtras"),
     tests("NetworkBudget", "NetworkBudget"),

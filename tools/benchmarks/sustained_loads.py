@@ -25,7 +25,7 @@ API_SERVER_INTERVAL_SECONDS = 15
 # The clients of kube-apiserver get their pods in batches, between which they look at the clock.
 API_SERVER_BATCH_PODS = 400
 COMPACTIONS_MIN = 3
-FILL_IN_FLIGHT = 256
+FILL_IN_FLIGHT = 64
 # The number of writes ends a run. This only ends one that hangs.
 LIMIT_MILLISECONDS = 6 * 3_600_000
 

@@ -1,5 +1,6 @@
 import Store
 
+/// The failure of a request, however the store was opened.
 public struct EmbeddedStoreError: Error, CustomStringConvertible {
     public enum Code: Sendable {
         case invalidArgument, leaseNotFound, noSpace, cancelled
@@ -8,6 +9,12 @@ public struct EmbeddedStoreError: Error, CustomStringConvertible {
         /// No majority answered in time. A write may or may not have happened.
         case unavailable
         case closed
+        /// The server does not admit this client, or not to these keys.
+        case permissionDenied
+        /// Another process has the lock, and the caller chose not to wait.
+        case locked
+        /// The lock or the leadership has passed to another process, or may have.
+        case lockLost
         /// A file or the peer port could not be used, or data is damaged.
         case failed
     }
@@ -26,6 +33,7 @@ public struct EmbeddedStoreError: Error, CustomStringConvertible {
             case .invalid?, .futureRevision?, .tooLarge?, .ttlTooLarge?, .failedPrecondition?:
                 .invalidArgument
             case .notFound?: .leaseNotFound
+            case .permissionDenied?, .unauthenticated?: .permissionDenied
             case .noSpace?: .noSpace
             case .compacted?: .compacted
             case .unavailable?, .timeout?, .overloaded?: .unavailable
@@ -33,4 +41,11 @@ public struct EmbeddedStoreError: Error, CustomStringConvertible {
             }
         self = error as? Self ?? Self(code, "\(error)")
     }
+}
+
+extension EmbeddedStoreError {
+    static let closed: Self = Self(.closed, "the store is closed")
+    static let lockLost: Self = Self(.lockLost, "the lock is lost")
+    static let sessionLost: Self = Self(
+        .leaseNotFound, "the session's lease has ended, or may have")
 }

@@ -10,11 +10,6 @@ import Testing
 
     deinit { Files.remove(root) }
 
-    func code(_ body: () async throws -> Any?) async -> EmbeddedStoreError.Code? {
-        do { _ = try await body() } catch { return (error as? EmbeddedStoreError)?.code }
-        return nil
-    }
-
     @Test func requestsSurviveReopeningAndRestoring() async throws {
         let store = try await EmbeddedStore.open(root + "/a")
         let changes = try store.watch(.prefix("")).makeAsyncIterator()
@@ -34,7 +29,7 @@ import Testing
         try await store.revoke(lease)
         #expect(try await deletions.next() == .delete(key: "c", revision: first + 3))
         try await store.close()
-        #expect(await code { try await deletions.next() } == .closed)
+        #expect(await errorCode { try await deletions.next() } == .closed)
 
         try await EmbeddedStore.restore(snapshot: root + "/snapshot", to: root + "/b")
         for (folder, keys) in [("/a", ["a", "b"]), ("/b", ["a", "b", "c"])] {
@@ -56,12 +51,15 @@ import Testing
         #expect(try await new.put("k", "new".utf8) == saved + 1_000_000_001)
         #expect(try await !new.compareAndSwap("k", revision: seen, to: "stale".utf8))
         #expect(
-            await code { try await new.watch("k", after: seen).first { _ in true } } == .compacted)
+            await errorCode { try await new.watch("k", after: seen).first { _ in true } }
+                == .compacted)
         try await new.close()
         let replication = Replication(
             name: "a", peers: ["a": "127.0.7.1:23821"], security: .plaintext)
         #expect(
-            await code { try await EmbeddedStore.open(root + "/new", replication: replication) }
+            await errorCode {
+                try await EmbeddedStore.open(root + "/new", replication: replication)
+            }
                 == .failed)
     }
 
@@ -82,7 +80,7 @@ import Testing
                 snapshot: root + "/snapshot", to: "\(root)/\(name)", replication: replication(name))
         }
         func put(_ text: String, in store: EmbeddedStore) async {
-            while await code({ try await store.put("k", text.utf8) }) == .unavailable {}
+            while await errorCode({ try await store.put("k", text.utf8) }) == .unavailable {}
         }
         var stores = ["a", "b", "c"].map(open)
         try await put("saved", in: stores[2].value)
@@ -99,7 +97,7 @@ import Testing
         #expect(try await stores[0].value.get("k")?.text == "saved")
 
         // The old replica fails while it runs on, and when it is opened again.
-        #expect(await code { try await stores[2].value.put("k", "stale".utf8) } == .failed)
+        #expect(await errorCode { try await stores[2].value.put("k", "stale".utf8) } == .failed)
         try await stores[2].value.close()
         let error = await #expect(throws: EmbeddedStoreError.self) { try await open("c").value }
         #expect(error?.description.contains("another store than those of a, b") == true)
@@ -112,25 +110,26 @@ import Testing
 
     @Test func badInputThrows() async throws {
         let store = try await EmbeddedStore.open(root)
-        #expect(await code { try await store.put("", []) } == .invalidArgument)
+        #expect(await errorCode { try await store.put("", []) } == .invalidArgument)
         #expect(
-            await code { try await store.put(String(repeating: "k", count: 1 << 26), []) }
+            await errorCode { try await store.put(String(repeating: "k", count: 1 << 26), []) }
                 == .invalidArgument)
-        #expect(await code { try await store.get("a", at: .max) } == .invalidArgument)
-        #expect(await code { try await store.range(.from("z", to: "a"), limit: .max) } == nil)
-        #expect(await code { try store.watch("a", after: .max) } == .invalidArgument)
-        #expect(await code { try await store.grantLease(seconds: .max) } == .invalidArgument)
-        #expect(await code { try await store.renew(Lease(id: .min)) } == .leaseNotFound)
+        #expect(await errorCode { try await store.get("a", at: .max) } == .invalidArgument)
+        #expect(await errorCode { try await store.range(.from("z", to: "a"), limit: .max) } == nil)
+        #expect(await errorCode { try store.watch("a", after: .max) } == .invalidArgument)
+        #expect(await errorCode { try await store.grantLease(seconds: .max) } == .invalidArgument)
+        #expect(await errorCode { try await store.renew(Lease(id: .min)) } == .leaseNotFound)
         try await store.compact(to: store.put("a", []))
         #expect(
-            await code { try await store.watch("a", after: 0).first { _ in true } } == .compacted)
+            await errorCode { try await store.watch("a", after: 0).first { _ in true } }
+                == .compacted)
         #expect(
-            await code { try await EmbeddedStore.restore(snapshot: "x", to: root) }
+            await errorCode { try await EmbeddedStore.restore(snapshot: "x", to: root) }
                 == .invalidArgument)
-        #expect(await code { try await EmbeddedStore.open(root) } == .failed)
+        #expect(await errorCode { try await EmbeddedStore.open(root) } == .failed)
         try await store.close()
         try Files.write([1, 2, 3], to: root + "/member")
-        #expect(await code { try await EmbeddedStore.open(root) } == .failed)
+        #expect(await errorCode { try await EmbeddedStore.open(root) } == .failed)
     }
 
     @Test func replicasAgreeAndALostOneIsReplaced() async throws {
@@ -147,13 +146,13 @@ import Testing
         }
         let lonely = open("a")
         lonely.cancel()
-        #expect(await code { try await lonely.value } == .cancelled)
+        #expect(await errorCode { try await lonely.value } == .cancelled)
         var stores = ["a", "b", "c"].map(open)
-        while await code({ try await stores[0].value.put("k", "v".utf8) }) == .unavailable {}
+        while await errorCode({ try await stores[0].value.put("k", "v".utf8) }) == .unavailable {}
         try await stores[2].value.close()
         Files.remove(root + "/c")
         stores[2] = open("c")
-        while await code({ try await stores[1].value.replacePeer("c") }) != nil {
+        while await errorCode({ try await stores[1].value.replacePeer("c") }) != nil {
             try await Task.sleep(for: .milliseconds(100))
         }
         #expect(try await stores[2].value.get("k")?.text == "v")

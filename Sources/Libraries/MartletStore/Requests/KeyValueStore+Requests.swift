@@ -1,8 +1,6 @@
-import LocalStore
-import Replica
 import Store
 
-extension EmbeddedStore {
+extension KeyValueStore {
     /// Reads a key now, or at an earlier revision.
     public func get(_ key: some KeyConvertible, at revision: Int64? = nil)
         async throws(EmbeddedStoreError)
@@ -27,7 +25,7 @@ extension EmbeddedStore {
         }
         var request = RangeRequest(keys.range, limit: Int64(limit ?? 0), revision: revision ?? 0)
         if reversed { request.sortOrder = .descending }
-        return Page(try await perform { [request] in try await $1.range(request) }, request)
+        return Page(try await handle.read(request), request)
     }
 
     /// How many of these keys there are, without reading their values.
@@ -39,7 +37,7 @@ extension EmbeddedStore {
         }
         var request = RangeRequest(keys.range, revision: revision ?? 0)
         request.countOnly = true
-        return Int(try await perform { [request] in try await $1.range(request).count })
+        return Int(try await handle.read(request).count)
     }
 
     /// Returns the new revision, once a majority has the write on disk.
@@ -72,38 +70,29 @@ extension EmbeddedStore {
         return response.succeeded ? response.revision : nil
     }
 
-    /// The changes after a revision; by default after the newest one on this replica.
-    public func watch(_ keys: Keys, after revision: Int64? = nil) throws(EmbeddedStoreError)
-        -> Changes
-    {
-        let newest: Int64? = try current().store.newestRevision
-        guard let start = revision ?? newest else {
-            throw EmbeddedStoreError(.unavailable, "the replica is waiting for a snapshot")
-        }
-        guard (0..<Int64.max).contains(start) else {
-            throw EmbeddedStoreError(.invalidArgument, "\(start) is not a revision")
-        }
-        return Changes(store: self, request: WatchRequest(keys.range, startRevision: start + 1))
-    }
-
     public func grantLease(seconds: Int) async throws(EmbeddedStoreError) -> Lease {
         Lease(
-            id: try await perform { try await $1.leaseGrant(id: 0, ttlSeconds: Int64(seconds)).id })
+            id: try await handle.perform {
+                try await $0.leaseGrant(id: 0, ttlSeconds: Int64(seconds)).id
+            })
     }
 
     /// Restarts the lease's time.
     public func renew(_ lease: Lease) async throws(EmbeddedStoreError) {
-        _ = try await perform { try await $1.leaseKeepAlive(id: lease.id) }
+        // A renewal has no deadline of its own on its way to a server.
+        _ = try await withTimeout(.seconds(10)).perform {
+            try await $0.leaseKeepAlive(id: lease.id)
+        }
     }
 
     /// Ends the lease and deletes its keys.
     public func revoke(_ lease: Lease) async throws(EmbeddedStoreError) {
-        _ = try await perform { try await $1.leaseRevoke(id: lease.id) }
+        _ = try await handle.perform { try await $0.leaseRevoke(id: lease.id) }
     }
 
     /// Discards the history before a revision. See also `keptRevisions` of `open`.
     public func compact(to revision: Int64) async throws(EmbeddedStoreError) {
-        _ = try await perform { try await $1.compact(to: revision) }
+        _ = try await handle.perform { try await $0.compact(to: revision) }
     }
 
     private func commit(
@@ -111,6 +100,6 @@ extension EmbeddedStore {
     ) async throws(EmbeddedStoreError) -> TransactionResponse {
         let request = TransactionRequest(
             compares: conditions.map(\.compare), success: writes.map(\.operation))
-        return try await perform { try await $1.transaction(request) }
+        return try await handle.write(request)
     }
 }

@@ -9,7 +9,7 @@ import ReplicaCore
 import Store
 
 /// A durable key-value store in this process. Reads and writes are linearizable.
-public final class EmbeddedStore: Sendable {
+public final class EmbeddedStore: KeyValueStore, StoreBackend {
     typealias Running = (replica: Replica, store: LocalStore)
 
     private let running: Locked<Running?>
@@ -36,20 +36,19 @@ public final class EmbeddedStore: Sendable {
         NIOThreadPool.singleton.submit { _ in replica.stop() }
     }
 
+    public var handle: StoreHandle { StoreHandle(self) }
+
     /// Opens or creates the store in a directory, and returns once it serves requests.
     ///
     /// A replica waits for a majority, and at the first start for all peers, until it is cancelled.
+    ///
+    /// - Parameters:
+    ///   - keptRevisions: older history is discarded in the background; nil keeps it all.
+    ///   - waitsForQuorum: false returns as soon as the replica's own copy can be read through
+    ///     `local`. Other requests throw `unavailable` until a majority runs.
     public static func open(
-        _ directory: String, replication: Replication? = nil,
-        log: @escaping @Sendable (String) -> Void = { _ in }
-    ) async throws(EmbeddedStoreError) -> EmbeddedStore {
-        try await open(directory, replication: replication, keptRevisions: nil, log: log)
-    }
-
-    /// - Parameter keptRevisions: older history is discarded in the background; nil keeps it all.
-    public static func open(
-        _ directory: String, replication: Replication? = nil, keptRevisions: Int?,
-        log: @escaping @Sendable (String) -> Void = { _ in }
+        _ directory: String, replication: Replication? = nil, keptRevisions: Int? = nil,
+        waitsForQuorum: Bool = true, log: @escaping @Sendable (String) -> Void = { _ in }
     ) async throws(EmbeddedStoreError) -> EmbeddedStore {
         guard keptRevisions ?? 1 > 0 else {
             throw EmbeddedStoreError(.invalidArgument, "keptRevisions must be positive")
@@ -81,7 +80,7 @@ public final class EmbeddedStore: Sendable {
             if replica.status.isWaitingForReplacement, !configuration.listensForPeers {
                 throw EmbeddedStoreError(.failed, "the log in \(directory) is missing")
             }
-            while try await !store.isServing() {
+            while try await !(waitsForQuorum ? store.handle : store.local).answersReads() {
                 try requireNoForeignMajority(replica)
                 let status: ReplicaStatus = replica.status
                 // Without a peer port, no other voter will ever answer.
@@ -111,10 +110,14 @@ public final class EmbeddedStore: Sendable {
     }
 
     /// Writes all keys, leases and retained history to a file, while requests continue.
-    public func snapshot(to path: String) async throws(EmbeddedStoreError) {
-        try await perform { (replica: Replica, _) in
-            let keyspace: Keyspace = try await withCheckedThrowingContinuation { continuation in
-                replica.readBarrier { continuation.resume(with: $0) }
+    ///
+    /// - Parameter isLocal: saves this replica's own copy, which may be stale, and needs no quorum.
+    public func snapshot(to path: String, local isLocal: Bool = false)
+        async throws(EmbeddedStoreError)
+    {
+        try await perform { (replica: Replica) in
+            let keyspace: Keyspace = try await answer {
+                if isLocal { replica.readCopy($0) } else { replica.readBarrier($0) }
             }
             _ = try await Self.blocking {
                 try SnapshotFile.save(keyspace.snapshot(clusterID: replica.clusterID), to: path)
@@ -135,30 +138,28 @@ public final class EmbeddedStore: Sendable {
     }
 
     func perform<Value>(
-        _ body: (Replica, LocalStore) async throws -> Value
+        _ body: (Replica) async throws -> Value
     ) async throws(EmbeddedStoreError) -> Value {
-        let (replica, store) = try current()
-        do {
-            return try await body(replica, store)
-        } catch {
-            _ = try current()
-            let failure = EmbeddedStoreError(error)
-            if failure.code == .unavailable { try Self.requireNoForeignMajority(replica) }
-            throw failure
-        }
+        do { return try await body(current().replica) } catch { throw explained(error) }
     }
 
     func current() throws(EmbeddedStoreError) -> Running {
         if let error = failure.withLock({ $0 }) { throw error }
-        guard let running = running.withLock({ $0 }) else {
-            throw EmbeddedStoreError(.closed, "the store is closed")
-        }
+        guard let running = running.withLock({ $0 }) else { throw .closed }
         return running
     }
 
-    private func isServing() async throws(EmbeddedStoreError) -> Bool {
-        let store: LocalStore = try current().store
-        return (try? await store.range(RangeRequest(.key([0])))) != nil
+    func store() throws(EmbeddedStoreError) -> any Store { try current().store }
+
+    func readLocally(_ request: RangeRequest) async throws -> RangeResponse {
+        let replica: Replica = try current().replica
+        return try await answer { done in
+            replica.readCopy { copy in done(copy.flatMap { $0.range(request) }) }
+        }
+    }
+
+    func requireHope() throws(EmbeddedStoreError) {
+        try Self.requireNoForeignMajority(try current().replica)
     }
 
     /// The cluster's id, which the first list of peers gave it. A replica that lost its directory
@@ -210,5 +211,12 @@ public final class EmbeddedStore: Sendable {
             }
         }
         return try result.mapError { EmbeddedStoreError($0) }.get()
+    }
+}
+
+extension StoreHandle {
+    fileprivate func answersReads() async throws(EmbeddedStoreError) -> Bool {
+        _ = try backend.store()
+        return (try? await read(.revisionOnly)) != nil
     }
 }

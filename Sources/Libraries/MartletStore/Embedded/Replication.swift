@@ -68,13 +68,11 @@ public struct Replication: Sendable {
         -> ReplicaMember
     {
         guard (1...63).contains(name.utf8.count), address.utf8.count <= 255,
-            let colon = address.lastIndex(of: ":"), colon != address.startIndex,
-            let port = UInt16(address[colon...].dropFirst()), port != 0
+            let (host, port) = hostAndPort(address)
         else {
             throw EmbeddedStoreError(
                 .invalidArgument, "peer \"\(name)\" needs a name of 1 to 63 bytes and HOST:PORT")
         }
-        return ReplicaMember(
-            id: id, name: name, peerHost: String(address[..<colon]), peerPort: Int(port))
+        return ReplicaMember(id: id, name: name, peerHost: host, peerPort: port)
     }
 }

@@ -23,7 +23,7 @@ extension Write {
     }
 }
 
-extension EmbeddedStore {
+extension KeyValueStore {
     /// Reads a value that is JSON; nil if the key is absent.
     public func get<Value: Decodable>(
         _ key: some KeyConvertible, as type: Value.Type, at revision: Int64? = nil

@@ -54,7 +54,7 @@ extension EmbeddedStore {
     }
 
     private func change(_ request: MemberRequest) async throws(EmbeddedStoreError) {
-        try await perform { (replica: Replica, _) in
+        try await perform { (replica: Replica) in
             let _: UInt64 = try await withCheckedThrowingContinuation { continuation in
                 replica.changeMembers(request) { continuation.resume(with: $0) }
             }

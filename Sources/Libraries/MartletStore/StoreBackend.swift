@@ -1,0 +1,80 @@
+import Store
+
+/// What differs between the ways to open a store.
+protocol StoreBackend: Sendable {
+    /// Throws once the store is closed or has failed.
+    func store() throws(EmbeddedStoreError) -> any Store
+
+    /// As `store`, but only after what has to come before the next request.
+    func storeForRequest() async throws(EmbeddedStoreError) -> any Store
+
+    func readLocally(_ request: RangeRequest) async throws -> RangeResponse
+
+    /// Where a watch begins that names no revision.
+    func watchStart() throws(EmbeddedStoreError) -> WatchStart
+
+    /// Throws if the store is unavailable for a reason that no retry can remove.
+    func requireHope() throws(EmbeddedStoreError)
+}
+
+/// The revision after which a watch begins.
+enum WatchStart: Sendable {
+    case known(Int64)
+    case asked(Task<Int64, any Error>)
+
+    var revision: Int64 {
+        get async throws {
+            switch self {
+            case .known(let revision): revision
+            case .asked(let question): try await question.value
+            }
+        }
+    }
+}
+
+extension StoreBackend {
+    func storeForRequest() async throws(EmbeddedStoreError) -> any Store { try store() }
+
+    func readLocally(_ request: RangeRequest) async throws -> RangeResponse {
+        var request: RangeRequest = request
+        request.isSerializable = true
+        return try await store().range(request)
+    }
+
+    func watchStart() throws(EmbeddedStoreError) -> WatchStart {
+        guard let newest: Int64 = try store().newestRevision else {
+            throw EmbeddedStoreError(.unavailable, "the replica is waiting for a snapshot")
+        }
+        return .known(newest)
+    }
+
+    func requireHope() throws(EmbeddedStoreError) {}
+
+    /// The error of a request, or its cause if the store has closed or failed meanwhile.
+    func explained(_ error: any Error) -> EmbeddedStoreError {
+        let failure = EmbeddedStoreError(error)
+        do throws(EmbeddedStoreError) {
+            _ = try store()
+            if failure.code == .unavailable { try requireHope() }
+            return failure
+        } catch {
+            return error
+        }
+    }
+}
+
+/// Waits a moment before the next try of a request that found the store unavailable.
+func pauseBeforeRetry() async { try? await Task.sleep(for: .milliseconds(50)) }
+
+/// Repeats a request that does no harm twice, until it is answered or the task is cancelled.
+func untilAvailable<Value>(
+    _ request: () async throws(EmbeddedStoreError) -> Value
+) async throws(EmbeddedStoreError) -> Value {
+    while !Task.isCancelled {
+        do { return try await request() } catch {
+            guard error.code == .unavailable else { throw error }
+            await pauseBeforeRetry()
+        }
+    }
+    throw EmbeddedStoreError(CancellationError())
+}

@@ -1,0 +1,146 @@
+import Basics
+import Foundation
+import MartletStore
+import Testing
+
+/// Returns when the task is cancelled.
+private func untilCancelled() async { try? await Task.sleep(for: .seconds(3600)) }
+
+@Suite(.timeLimit(.minutes(5))) struct LockTests {
+    @Test(arguments: Way.all) func `Holders take turns with rising tokens`(way: Way) async throws {
+        try await way.with { store in
+            let (count, tokens) = (TypedKey<Int>("count"), Locked<[Int64]>([]))
+            try await withThrowingTaskGroup(of: Void.self) { tasks in
+                for _ in 0..<8 {
+                    tasks.addTask {
+                        try await store.withLock("lock", seconds: 60) { lock in
+                            tokens.withLock { $0.append(lock.fencingToken) }
+                            try await lock.store.put(count, (store.get(count) ?? 0) + 1)
+                        }
+                    }
+                }
+                try await tasks.waitForAll()
+            }
+            #expect(try await store.get(count) == 8)
+            #expect(tokens.withLock { $0 == Set($0).sorted() })
+            #expect(try await store.count(.prefix("lock/")) == 0)
+        }
+    }
+
+    @Test(arguments: Way.all) func `A waiter that gives up leaves the queue`(way: Way) async throws
+    {
+        try await way.with { store in
+            try await store.withLock("lock", seconds: 60) { _ in
+                let refusal = await errorCode {
+                    try await store.withLock("lock", waits: false) { _ in }
+                }
+                #expect(refusal == .locked)
+                let waiter = Task { try await store.withLock("lock", seconds: 60) { _ in } }
+                try await wait(for: 2, under: "lock/", in: store)
+                waiter.cancel()
+                #expect(await errorCode { try await waiter.value } == .cancelled)
+                #expect(try await store.count(.prefix("lock/")) == 1)
+            }
+        }
+    }
+
+    @Test(arguments: Way.all) func `A lost lock cancels its holder and fences its writes`(way: Way)
+        async throws
+    {
+        try await way.with { store in
+            let outcome = await errorCode {
+                try await store.withLock("lock", seconds: 60) { lock in
+                    let revision = try await lock.store.put("k", [1])
+                    #expect(try await store.get("k")?.revision == revision)
+                    #expect(try await !lock.store.compareAndSwap("k", revision: nil, to: []))
+                    try await store.delete(.prefix("lock/"))
+                    await untilCancelled()
+                    #expect(await errorCode { try await lock.store.put("k", [2]) } == .lockLost)
+                    let late = await errorCode {
+                        try await lock.store.transaction { work in work.delete("k") }
+                    }
+                    #expect(late == .lockLost)
+                }
+            }
+            #expect(outcome == .lockLost)
+            let kept = try await store.get("k")
+            #expect(kept?.value == [1])
+        }
+    }
+
+    @Test(arguments: Way.all) func `An election shows each leader in turn`(way: Way) async throws {
+        try await way.with { store in
+            let leaders = store.leaders(of: "boss").makeAsyncIterator()
+            #expect(try await leaders.next() == .some(nil))
+            let second = try await store.withLeadership(of: "boss", value: "a".utf8, seconds: 60) {
+                own in
+                let second = Task {
+                    try await store.withLeadership(of: "boss", value: "b".utf8, seconds: 60) { _ in
+                    }
+                }
+                try await wait(for: 2, under: "boss/", in: store)
+                try await own.proclaim("a2".utf8)
+                #expect(try await store.leader(of: "boss")?.createRevision == own.fencingToken)
+                return second
+            }
+            try await second.value
+            for expected in ["a", "a2", "b", nil] {
+                #expect(try await leaders.next().map(\.?.text) == .some(expected))
+            }
+        }
+    }
+
+    @Test(arguments: Way.all) func `A session's keys go when its body ends`(way: Way) async throws {
+        try await way.with { store in
+            await #expect(throws: CancellationError.self) {
+                try await store.withSession(seconds: 60) { lease in
+                    try await store.put("alive", [], lease: lease)
+                    throw CancellationError()
+                }
+            }
+            let left = try await store.get("alive")
+            #expect(left == nil)
+        }
+    }
+
+    @Test func `A session outlasts a lease of its length, and notices its end`() async throws {
+        let store = try MemoryStore()
+        let outcome = await errorCode {
+            try await store.withSession(seconds: 9) { lease in
+                try await store.put("renewed", [], lease: lease)
+                try await store.put("plain", [], lease: store.grantLease(seconds: 10))
+                try await wait(for: 0, under: "plain", in: store)
+                #expect(try await store.get("renewed") != nil)
+                store.advance(seconds: 9)
+                #expect(try await store.get("renewed") == nil)
+                await untilCancelled()
+            }
+        }
+        #expect(outcome == .leaseNotFound)
+    }
+
+    @Test(
+        .enabled(if: Way.etcdFolder != nil, "MARTLET_TEST_ETCD_FOLDER is not set"),
+        arguments: [Way.martletServer, .etcdServer], [["lock", "name"], ["elect", "name", "ctl"]])
+    func `etcdctl stands in the same queue`(way: Way, command: [String]) async throws {
+        try await way.withClient { store, endpoint in
+            let etcdctl = try await store.withLeadership(of: "name", value: [], seconds: 60) { _ in
+                let etcdctl = try Way.start("etcdctl", ["--endpoints", endpoint] + command)
+                try await wait(for: 2, under: "name/", in: store)
+                return etcdctl
+            }
+            // It prints its key once it has the lock.
+            let output = try #require(etcdctl.standardOutput as? Pipe).fileHandleForReading
+            let printed = await withCheckedContinuation { continuation in
+                Thread { continuation.resume(returning: output.availableData) }.start()
+            }
+            let leader = try #require(try await store.leader(of: "name"))
+            #expect(printed.starts(with: leader.keyBytes))
+            #expect(leader.text == (command[0] == "lock" ? "" : "ctl"))
+            let next = Task { try await store.withLock("name", seconds: 60) { $0.fencingToken } }
+            try await wait(for: 2, under: "name/", in: store)
+            kill(etcdctl.processIdentifier, SIGTERM)
+            #expect(try await next.value > leader.createRevision)
+        }
+    }
+}
