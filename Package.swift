@@ -503,7 +503,7 @@ let unitTests: [Target] = [
     tests("LMDB", "LMDB"),
     tests("Maintenance", "Maintenance TestSupport"),
     tests("ManifestFolder", "ManifestFolder"),
-    tests("MartletStore", "EtcdAPI MartletStore PKI TestSupport NIOCore NIOPosix"),
+    tests("MartletStore", "EtcdAPI MartletStore PKI TestSupport NIOPosix"),
     tests("ResticRepair", "ResticRepair"),
     tests("Migration", "Migration Crypto CryptoExtras"),
     tests("NetworkBudget", "NetworkBudget"),

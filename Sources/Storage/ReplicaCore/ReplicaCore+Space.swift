@@ -22,6 +22,8 @@ extension ReplicaCore {
         space.isLow = disk.freeBytes < limits.enough
         space.isAmple = disk.freeBytes > limits.enough + Self.ampleBytes
         space.bufferBytesMax = (disk.freeBytes - min(disk.freeBytes, limits.enough)) / 16
+        let quotaShare: UInt64 = limits.quota > 0 ? limits.quota / 4 : .max
+        space.spareBytes = Int64(clamping: min(disk.freeBytes / 32, quotaShare))
         if !isRaised { postponeSteppingAside() }
         let usage = keyspace.fileUsage()
         watchDeletionRoom(disk, usage)

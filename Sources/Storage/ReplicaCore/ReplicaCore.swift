@@ -360,7 +360,7 @@ public final class ReplicaCore {
         guard isStateKnown, !space.isLow else { return false }
         guard !isBufferFull else { return true }
         do throws(KeyspaceError) {
-            return try keyspace.packStep(pulse: pulse)
+            return try keyspace.packStep(spareBytes: space.spareBytes, pulse: pulse)
         } catch {
             throw ReplicaFailure(error)
         }

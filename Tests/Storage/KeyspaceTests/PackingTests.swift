@@ -178,6 +178,20 @@ import Testing
         #expect(try nodes("packed", fixture).map { $0.key[7] } == [2, 4])
     }
 
+    @Test(arguments: [(1 << 30, 1 << 40, false), (100, 1 << 40, true), (1 << 30, 400, true)])
+    func packingBeginsWhenTheDiskOrTheMemoryHasNoRoomToSpare(
+        spareBytes: Int64, memoryBytes: Int, isPacked: Bool
+    ) throws {
+        let fixture = try Fixture {
+            ($0.packing.plainBytesMax, $0.packing.recentRevisions) = (0, 0)
+            $0.packing.fit(memoryBytes: memoryBytes)
+        }
+        for _ in 0..<3 { try fixture.put("/registry/a", "value") }
+        while try fixture.keyspace.packStep(spareBytes: spareBytes) {}
+        fixture.keyspace.stop()
+        #expect(try nodes("packed", fixture).isEmpty != isPacked)
+    }
+
     @Test(arguments: [false, true])
     func packingWaitsForTheEndOfABurstAndDeltasDoNot(makesDeltas: Bool) throws {
         let fixture = try Fixture {

@@ -159,6 +159,7 @@ package struct ServerProcess {
         configuration.isArchived = snapshots.archives
         configuration.budget = budget
         configuration.keyspace.buffer.fit(memoryBytes: Int(MemoryLimit.bytes))
+        configuration.keyspace.packing.fit(memoryBytes: Int(MemoryLimit.bytes))
         configuration.entryBytesInMemoryMax = MemoryLimit.entryBytes
         // Applied entries serve only followers. One that joins later can read the log's files.
         if !layout.isStoreOnly, layout.members.count == 1 { configuration.entriesInMemoryMax = 500 }

@@ -22,6 +22,7 @@ final class Packer: Sendable {
         /// What clients have put. Each step forgets a share of it.
         var recentBytes: Int = 0
         var isInBurst: Bool = false
+        var spareBytes: Int64 = 0
     }
 
     /// About so many steps count for whether there is a burst.
@@ -29,15 +30,13 @@ final class Packer: Sendable {
 
     private let inner: Monitor<Inner>
     private let readers: ReaderPool
-    private let plainBytesMax: Int64
-    private let burstBytes: Int
+    private let rules: PackingRules
     private let worksOnCaller: Bool
 
     init(_ readers: ReaderPool, _ options: Keyspace.Options) {
         inner = Monitor(Inner(scan: PackingScan(options.packing)))
         self.readers = readers
-        plainBytesMax = options.packing.plainBytesMax
-        burstBytes = options.packing.burstBytes
+        rules = options.packing
         worksOnCaller = options.servesHistoryOnCaller
     }
 
@@ -48,13 +47,13 @@ final class Packer: Sendable {
     /// Gives `move` the batch that is ready, and has the next one prepared. If `move` throws, it
     /// gets the same batch next time. Returns whether there may be more to do.
     func step(
-        revision: Int64,
+        revision: Int64, spareBytes: Int64,
         _ move: (PackingScan.Batch) throws(KeyspaceError) -> Void
     ) throws(KeyspaceError) -> Bool {
         let (phase, isInBurst): (Phase, Bool) = inner.withLock { inner in
             let share: Int = inner.recentBytes / Self.recentSteps
             inner.recentBytes -= share
-            inner.isInBurst = share > burstBytes
+            (inner.isInBurst, inner.spareBytes) = (share > rules.burstBytes, spareBytes)
             return (inner.phase, inner.isInBurst)
         }
         switch phase {
@@ -68,7 +67,7 @@ final class Packer: Sendable {
             inner.makesDeltas = inner.largeUpdateAt > inner.scan.deltasDoneAt
             return inner.makesDeltas
         }
-        guard let bytes, makesDeltas || bytes > plainBytesMax else {
+        guard let bytes, makesDeltas || bytes > rules.plainBytesMax(spareBytes: spareBytes) else {
             enter(.idle(doneAt: revision))
             return false
         }
@@ -123,10 +122,12 @@ final class Packer: Sendable {
 
     private func prepare(at revision: Int64) {
         var scan: PackingScan = inner.withLock { $0.scan }
-        let (makesDeltas, packs): (Bool, Bool) = inner.withLock { ($0.makesDeltas, !$0.isInBurst) }
+        let (makesDeltas, packs, spareBytes): (Bool, Bool, Int64) = inner.withLock {
+            ($0.makesDeltas, !$0.isInBurst, $0.spareBytes)
+        }
         // The pool reports damage. After any other error the next revision brings another try.
         let batch: PackingScan.Batch? = try? readers.read { view throws(KeyspaceError) in
-            try scan.next(view, makesDeltas: makesDeltas, packs: packs)
+            try scan.next(view, makesDeltas: makesDeltas, packs: packs, spareBytes: spareBytes)
         }
         guard let batch else { return enter(.idle(doneAt: revision)) }
         inner.withLock { $0.scan = scan }
@@ -148,12 +149,14 @@ extension Keyspace {
 
     /// Carries on with packing old records; true while there may be more. The caller only moves
     /// chunks that another thread has compressed. Nothing changes that a client can read.
+    ///
+    /// - Parameter spareBytes: how much the replica can easily afford to leave unpacked.
     @discardableResult
-    public func packStep(pulse: Pulse? = nil) throws(KeyspaceError) -> Bool {
+    public func packStep(spareBytes: Int64 = 0, pulse: Pulse? = nil) throws(KeyspaceError) -> Bool {
         // A copy that is being made would not get the batch.
         guard backlog.withLock({ $0 == nil }) else { return true }
         do throws(KeyspaceError) {
-            return try packer.step(revision: revision) {
+            return try packer.step(revision: revision, spareBytes: spareBytes) {
                 batch throws(KeyspaceError) in
                 for part in batch.parts {
                     try change(pulse: pulse) { applier throws(KeyspaceError) in

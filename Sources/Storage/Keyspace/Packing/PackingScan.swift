@@ -5,6 +5,9 @@ import LMDB
 public struct PackingRules: Sendable {
     /// Nothing is packed while `records` takes no more than this.
     public var plainBytesMax: Int64 = 128 << 20
+    /// Packing a value costs more CPU than writing it. So where there is room to spare, nothing is
+    /// packed up to this size either.
+    public var roomyBytesMax: Int64 = 2 << 30
     /// So many of the newest revisions stay plain, for watchers and guards.
     public var recentRevisions: Int64 = 2000
     /// Of plain chunks in one step.
@@ -18,10 +21,20 @@ public struct PackingRules: Sendable {
 
     public init() {}
 
+    /// Keeps the plain records small enough to stay in the page cache.
+    public mutating func fit(memoryBytes: Int) {
+        roomyBytesMax = min(roomyBytesMax, Int64(memoryBytes / 4))
+    }
+
+    /// What `records` may take before its oldest chunks are packed.
+    func plainBytesMax(spareBytes: Int64) -> Int64 {
+        max(plainBytesMax, min(roomyBytesMax, spareBytes))
+    }
+
     /// Packs all but the newest revision of any store, a few chunks at a time: for simulators.
     public static var eager: PackingRules {
         var rules = PackingRules()
-        (rules.plainBytesMax, rules.recentRevisions) = (0, 0)
+        (rules.plainBytesMax, rules.roomyBytesMax, rules.recentRevisions) = (0, 0, 0)
         (rules.stepBytes, rules.prefixes) = (5000, [[]])
         (rules.deltas.plainBytesMax, rules.deltas.valueBytesMin) = (0, 1)
         (rules.deltas.requiresSaving, rules.deltas.stepBytes) = (false, 5000)
@@ -77,15 +90,19 @@ struct PackingScan: Sendable {
 
     /// The next step's chunks. A damaged one is an error, and is not packed.
     ///
-    /// - Parameter packs: False leaves the chunks to a later step.
+    /// - Parameters:
+    ///   - packs: False leaves the chunks to a later step.
+    ///   - spareBytes: as for `Keyspace.packStep`.
     mutating func next(
-        _ view: StateView, makesDeltas: Bool, packs: Bool
+        _ view: StateView, makesDeltas: Bool, packs: Bool, spareBytes: Int64 = 0
     ) throws(KeyspaceError) -> Batch {
         var batch: Batch = makesDeltas ? try nextDeltas(view) : Batch()
         if !packs { batch.hasMore = true }
         // That scan does not see what is packed, so it stays ahead.
         if batch.hasMore { return batch }
-        guard try view.plainBytes() > rules.plainBytesMax else { return batch }
+        guard try view.plainBytes() > rules.plainBytesMax(spareBytes: spareBytes) else {
+            return batch
+        }
         var cursor = unsafe try view.cursor(view.tables.records)
         guard let newest = unsafe try cursor.last().flatMap({ unsafe RecordKey($0.key) }) else {
             return batch

@@ -14,6 +14,8 @@ struct SpaceWatch {
     /// How much the keyspace's buffer may hold without a hurry: it takes its room on the disk only
     /// later, and other replicas on that disk count on the same room.
     var bufferBytesMax: UInt64 = .max
+    /// How much the keyspace may leave unpacked, because nobody misses that room.
+    var spareBytes: Int64 = .max
     /// Deleting many keys might take more room than there is.
     var isTightForDeletions: Bool = false
     /// The room of the large deletions that were admitted, until that entry is applied.
