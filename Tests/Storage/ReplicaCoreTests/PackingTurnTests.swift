@@ -35,6 +35,7 @@ import Testing
         }
         defer { fixture.end() }
         fixture.environment.disk = DiskSpace(freeBytes: freeBytes, totalBytes: freeBytes)
+        try fixture.tick(4)
         let put = CommitRequest.Mutation.put(
             key: [1], value: Bytes(repeating: 7, count: 50_000), lease: 0)
         try fixture.follow(
