@@ -1,4 +1,5 @@
 import Basics
+import Documents
 import Glibc
 import Simulator
 
@@ -124,29 +125,40 @@ struct Campaign {
                 + sum.speed)
     }
 
-    /// Prints the figures; the last line is the verdict, whose exit code is returned.
-    func printVerdict(milliseconds: UInt64) -> Int32 {
+    /// Prints the figures.
+    func judge(milliseconds: UInt64) -> Verdict {
         let sorted = reports.sorted { $0.seed < $1.seed }
         var sum = Report()
         for (_, report) in sorted { sum.add(report) }
         if !sorted.isEmpty { printFigures(sum, milliseconds: milliseconds) }
+        var verdict: Verdict = verdict(of: sum)
+        verdict.details["firstSeed"] = .string("\(first)")
+        verdict.details["passedSeeds"] = .integer(Int64(reports.count))
         if let failure {
-            print("seed \(failure.seed) broke \(failure.text)")
-            return failure.code
+            verdict.details["failedSeed"] = .string("\(failure.seed)")
+        } else {
+            verdict.details["traceHash"] = .string(TraceHash.text(sum.hash))
+        }
+        return verdict
+    }
+
+    private func verdict(of sum: Report) -> Verdict {
+        if let failure {
+            return Verdict(code: failure.code, "seed \(failure.seed) broke \(failure.text)")
         }
         for line in sum.coverage.milestones.lines() { print(line) }
-        let mustHaveAll = isWhole && sorted.count >= Coverage.seedsForAll
+        let mustHaveAll = isWhole && reports.count >= Coverage.seedsForAll
         var missing: [String] = mustHaveAll ? sum.coverage.missing : []
         if hasPlantedBug { missing.append("the planted bug never happened") }
         guard missing.isEmpty else {
-            print(
-                "\(sorted.count) seeds from \(first) are good, but prove too little: "
+            return Verdict(
+                .uncovered,
+                "\(reports.count) seeds from \(first) are good, but prove too little: "
                     + missing.joined(separator: ", "))
-            return ExitCode.uncovered.rawValue
         }
-        print(
-            "\(sorted.count) seeds from \(first): ok, \(sum.steps) steps, trace hash "
+        return Verdict(
+            .ok,
+            "\(reports.count) seeds from \(first): ok, \(sum.steps) steps, trace hash "
                 + TraceHash.text(sum.hash))
-        return ExitCode.ok.rawValue
     }
 }

@@ -23,17 +23,22 @@ extension RaftFuzz {
             throw ValidationError("\(error)")
         }
         guard let calls = RaftCalls(descriptor: callsFile, fatal: fatalCall) else {
-            print("crash: cannot map a file in /dev/shm: errno \(errno)")
-            return ExitCode.crash.rawValue
+            return try conclude(
+                Verdict(.crash, "crash: cannot map a file in /dev/shm: errno \(errno)"))
         }
-        guard callsFile != nil else { return superviseSearch(calls) }
+        guard callsFile != nil else { return try superviseSearch(calls) }
         let campaign = SearchCampaign(
             scopes: scopes, minutes: minutes, settings: settings, calls: calls,
-            files: try SeedFiles(report: report, history: nil))
-        return campaign.run().rawValue
+            files: try SeedFiles(report: report, history: nil, json: json))
+        return campaign.run()
     }
 
-    private func superviseSearch(_ calls: RaftCalls) -> Int32 {
+    /// For the verdicts that the searching process cannot give itself.
+    private func conclude(_ verdict: Verdict) throws -> Int32 {
+        try SeedFiles(report: nil, history: nil, json: json).conclude(verdict)
+    }
+
+    private func superviseSearch(_ calls: RaftCalls) throws -> Int32 {
         var hidden: [String] = ["--calls-file", "\(calls.descriptor)"]
         var lastFatal: Int = 0
         fflush(nil)
@@ -43,14 +48,13 @@ extension RaftFuzz {
             guard [SIGILL, SIGTRAP, SIGABRT].contains(signal), calls.current > lastFatal else {
                 let advice: String =
                     signal == SIGKILL ? "; if memory ran out, lower the bounds" : ""
-                print("crash: signal \(signal) ended the search\(advice)")
-                return code
+                return try conclude(
+                    Verdict(code: code, "crash: signal \(signal) ended the search\(advice)"))
             }
             lastFatal = calls.current
             hidden += ["--fatal-call", "\(lastFatal)"]
             Self.complain("Raft crashed; searching again for the path to that step")
         }
-        print("crash: cannot start a worker process: errno \(errno)")
-        return ExitCode.crash.rawValue
+        return try conclude(Verdict(.crash, "crash: cannot start a worker process: errno \(errno)"))
     }
 }

@@ -1,5 +1,6 @@
 import ArgumentParser
 import Basics
+import Documents
 import Glibc
 import Raft
 import Simulator
@@ -52,6 +53,7 @@ struct RaftFuzz: ParsableCommand {
     var report: String?
     @Option(help: .init("Write that seed's client operations as JSON.", valueName: "file"))
     var history: String?
+    @Flag(help: "Print the verdict as JSON, and all else to standard error.") var json: Bool = false
     @Flag(inversion: .prefixedNo, help: "Minimize a failing seed. (default: unless --trace)")
     var shrink: Bool?
     #if MUTANTS
@@ -88,7 +90,7 @@ struct RaftFuzz: ParsableCommand {
         ]
         guard !exhaust || !isOfSeeds.contains(true) else {
             throw ValidationError(
-                "--exhaust takes only --bounds, --minutes, --report and --plant-bug")
+                "--exhaust takes only --bounds, --minutes, --report, --json and --plant-bug")
         }
         guard scenario.count <= 1 else { throw ValidationError("--scenario can be given once") }
         guard !list || CommandLine.arguments.count == 2 else {
@@ -153,7 +155,7 @@ struct RaftFuzz: ParsableCommand {
         if worker { Glibc.exit(Worker.run(first: first, count: count, settings)) }
         if exhaust { Glibc.exit(try runSearch(settings)) }
         noteOverrides()
-        let files = try SeedFiles(report: report, history: history)
+        let files = try SeedFiles(report: report, history: history, json: json)
         if random, seed == nil {
             firstSeed = .random(in: 1...min(9_999_999_999, .max - count))
             Self.announce("starting at --first-seed \(first)")
@@ -172,20 +174,22 @@ struct RaftFuzz: ParsableCommand {
         campaign.hasPlantedBug = plantBug
         campaign.showsProgress = !trace
         let milliseconds = campaign.run()
-        var fileCode: ExitCode = .ok
+        var (hasWrittenAll, replay): (Bool, String?) = (true, nil)
         do {
             try files.write(
                 seed: campaign.failure?.seed ?? first, settings,
                 crashes: campaign.failure?.code == ExitCode.crash.rawValue)
         } catch {
             Self.complain("Error: \(error)")
-            fileCode = .unwritten
+            hasWrittenAll = false
         }
         if let failure = campaign.failure {
             let shown = shrink ?? !trace ? Shrinking.run(failure, settings) : settings
-            print("to see how: \(shown.command(seed: failure.seed)) --trace")
+            replay = shown.command(seed: failure.seed)
         }
-        let code: Int32 = campaign.printVerdict(milliseconds: milliseconds)
-        return code == 0 ? fileCode.rawValue : code
+        if let replay { print("to see how: \(replay) --trace") }
+        var verdict: Verdict = campaign.judge(milliseconds: milliseconds)
+        verdict.details["replay"] = replay.map(JSON.string)
+        return files.conclude(verdict, hasWrittenAll: hasWrittenAll)
     }
 }

@@ -1,4 +1,5 @@
 import Basics
+import Documents
 import Glibc
 import Simulator
 
@@ -12,8 +13,8 @@ struct SearchCampaign {
     private let start: MonotonicTime = .now()
     private let parent: pid_t = getppid()
 
-    /// Stops at the first scope that does not finish. The last line is the verdict.
-    func run() -> ExitCode {
+    /// Stops at the first scope that does not finish. Returns the exit code.
+    func run() -> Int32 {
         var options = SearchOptions()
         options.hasPlantedBug = settings.hasPlantedBug
         options.callRaft = { [calls] in calls.make($0) }
@@ -35,10 +36,11 @@ struct SearchCampaign {
                 say("  \(own); covered: \(search.reached)")
                 if number < scopes.count { continue }
             }
-            let fileCode: ExitCode = writeReport(search, verdict)
-            let code: ExitCode = judge(
+            let isWritten: Bool = writeReport(search, verdict)
+            var judged: Verdict = judge(
                 search, verdict, reached, figures(states, depth, since: start))
-            return code == .ok ? fileCode : code
+            judged.details["states"] = .integer(Int64(states))
+            return files.conclude(judged, hasWrittenAll: isWritten)
         }
         preconditionFailure("there is at least one scope")
     }
@@ -46,31 +48,30 @@ struct SearchCampaign {
     private func judge(
         _ search: StateSearch, _ verdict: StateSearch.Verdict, _ reached: Milestones,
         _ figures: String
-    ) -> ExitCode {
+    ) -> Verdict {
         let allowed: Milestones = scopes.count > 1 ? .all : search.bounds.allowed
         let coverage: [String] = reached.lines(allowed: allowed)
         switch verdict {
         case .broken(let violation):
             for line in search.path(to: verdict).lines { print(line) }
-            print("\(figures): broke \(violation)")
-            return ExitCode(violation.kind)
+            return Verdict(ExitCode(violation.kind), "\(figures): broke \(violation)")
         case .unfinished:
             if search.isFull {
                 RaftFuzz.complain(
                     "To search further, raise the bound `states`, which limits the memory.")
             }
-            print(
+            return Verdict(
+                .uncovered,
                 "\(figures): not finished, no violation so far; " + coverage.joined(separator: "; ")
             )
-            return .uncovered
         case .finished:
             for line in coverage { print(line) }
         }
         if settings.hasPlantedBug {
-            print(
+            return Verdict(
+                .uncovered,
                 "\(figures): finished, but the planted bug cannot happen within these bounds; "
                     + "it loses a write with voters=3,entries=1,stalls=1,crashes=1")
-            return .uncovered
         }
         let missed: Milestones = allowed.subtracting(reached)
         if missed.contains(Milestones(.secondLeader)), search.bounds.starvesElections {
@@ -79,11 +80,11 @@ struct SearchCampaign {
         // The default scopes promise every milestone. Chosen bounds promise nothing.
         let passes: Bool = missed.isEmpty || scopes.count == 1
         let gap: String = missed.isEmpty ? "" : ", but never reached \(missed)"
-        print("\(figures): finished\(passes ? ", ok" : "")\(gap)")
-        return passes ? .ok : .uncovered
+        return Verdict(
+            passes ? .ok : .uncovered, "\(figures): finished\(passes ? ", ok" : "")\(gap)")
     }
 
-    private func writeReport(_ search: StateSearch, _ verdict: StateSearch.Verdict) -> ExitCode {
+    private func writeReport(_ search: StateSearch, _ verdict: StateSearch.Verdict) -> Bool {
         let words: [String] = ["raft-fuzz --exhaust --bounds \(search.bounds)"] + settings.arguments
         var coverage: [String] = search.reached.lines(allowed: search.bounds.allowed)
         if case .broken = verdict { coverage = [] }
@@ -92,10 +93,10 @@ struct SearchCampaign {
                 search.path(to: verdict).page(
                     command: words.joined(separator: " "), coverage: coverage)
             }
-            return .ok
+            return true
         } catch {
             RaftFuzz.complain("Error: \(error)")
-            return .unwritten
+            return false
         }
     }
 

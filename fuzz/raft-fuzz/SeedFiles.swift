@@ -4,8 +4,8 @@ import Glibc
 import ReplicaCore
 import Simulator
 
-/// The files of `--report` and `--history`. They are opened before the campaign, so that a bad path
-/// costs no run, and keep their old contents until there are new ones.
+/// The files of `--report`, `--history` and `--json`. They are opened before the campaign, so that a
+/// bad path costs no run, and keep their old contents until there are new ones.
 struct SeedFiles {
     private struct Output {
         let path: String
@@ -23,6 +23,10 @@ struct SeedFiles {
             }
         }
 
+        func isSame(as other: stat) -> Bool {
+            (status.st_dev, status.st_ino) == (other.st_dev, other.st_ino)
+        }
+
         func write(_ bytes: Bytes) throws(ReplicaFailure) {
             guard path == "-" || status.st_mode & S_IFMT != S_IFREG || ftruncate(descriptor, 0) == 0
             else {
@@ -34,22 +38,36 @@ struct SeedFiles {
 
     private let report: Output?
     private let history: Output?
+    private let json: Output?
 
-    init(report: String?, history: String?) throws {
+    init(report: String?, history: String?, json: Bool) throws {
         self.report = try report.map(Output.init)
         self.history = try history.map(Output.init)
-        if let one = self.report?.status, let other = self.history?.status,
-            (one.st_dev, one.st_ino) == (other.st_dev, other.st_ino)
-        {
-            throw ValidationError("--report and --history name the same file")
+        self.json = json ? try Output("-") : nil
+        let given: [(flag: String, file: Output)] = [
+            ("--report", self.report), ("--history", self.history), ("--json", self.json),
+        ].compactMap { flag, file in file.map { (flag, $0) } }
+        for (place, one) in given.enumerated() {
+            for other in given[(place + 1)...] where one.file.isSame(as: other.file.status) {
+                throw ValidationError("\(one.flag) and \(other.flag) name the same file")
+            }
         }
         var own = stat()
         guard unsafe fstat(STDOUT_FILENO, &own) == 0 else { return }
         // A file that goes to standard output has it for itself.
-        for case let file? in [self.report, self.history]
-        where (file.status.st_dev, file.status.st_ino) == (own.st_dev, own.st_ino) {
-            dup2(STDERR_FILENO, STDOUT_FILENO)
+        if given.contains(where: { $0.file.isSame(as: own) }) { dup2(STDERR_FILENO, STDOUT_FILENO) }
+    }
+
+    /// Prints the verdict, and returns the exit code.
+    func conclude(_ verdict: Verdict, hasWrittenAll: Bool = true) -> Int32 {
+        var verdict: Verdict = verdict
+        if verdict.code == 0, !hasWrittenAll { verdict.code = ExitCode.unwritten.rawValue }
+        print(verdict.text)
+        do { try json?.write(verdict.json) } catch {
+            RaftFuzz.complain("Error: \(error)")
+            if verdict.code == 0 { return ExitCode.unwritten.rawValue }
         }
+        return verdict.code
     }
 
     /// Writes a report that is not of a seed, if one was asked for.

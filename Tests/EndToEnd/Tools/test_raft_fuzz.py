@@ -30,6 +30,37 @@ class FuzzTools:
         return json.loads(DATA.search(self.report.read_text()).group())
 
 
+class VerdictTests(FuzzTools, unittest.TestCase):
+    def verdict(self, line):
+        done = self.fuzz(f"--json {line}", check=False)
+        verdict = json.loads(done.out)
+        self.assertEqual((verdict["exitCode"], verdict["message"]),
+                         (done.code, done.err.splitlines()[-1]))
+        return verdict
+
+    def test_seeds_that_pass(self):
+        verdict = self.verdict("--first-seed 4 --seeds 2 --steps 500")
+        self.assertEqual([verdict[key] for key in ("result", "firstSeed", "passedSeeds")],
+                         ["ok", "4", 2])
+        self.assertIn(verdict["traceHash"], self.fuzz("--first-seed 4 --seeds 2 --steps 500").out)
+
+    def test_a_failing_seed_is_replayed(self):
+        verdict = self.verdict("--plant-bug --no-shrink")
+        again = self.verdict(verdict["replay"].removeprefix("raft-fuzz") + " --no-shrink")
+        self.assertEqual((again["result"], again["failedSeed"]),
+                         ("correctness", verdict["failedSeed"]))
+
+    def test_a_search(self):
+        verdict = self.verdict("--exhaust --bounds states=100")
+        self.assertEqual(verdict["result"], "uncovered")
+        self.assertGreaterEqual(verdict["states"], 100)
+
+    def test_standard_output_is_not_shared(self):
+        done = self.fuzz("--json --seed 1 --history -", check=False)
+        self.assertEqual(done.code, 64)
+        self.assertIn("--history and --json name the same file", done.err)
+
+
 class SteeringTests(FuzzTools, unittest.TestCase):
     def test_every_listed_fault_happens_however_few_the_steps(self):
         scenarios, faults, _ = (re.findall(r"^  (\S+)", part, re.MULTILINE)
