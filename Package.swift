@@ -108,6 +108,8 @@ let cModules: [Target] = [
     // Of glibc's development files: `libcrypt-dev` comes with `libc6-dev`.
     .systemLibrary(name: "CCrypt", path: "Sources/Support/CCrypt"),
     .target(name: "CMartlet", path: "Sources/Support/CMartlet"),
+    // Replaces a call of the C library in the tests that link it.
+    .target(name: "CClockWatch", path: "Sources/Support/CClockWatch"),
     .target(name: "CCrashGuard", path: "Sources/Support/CCrashGuard"),
     .target(name: "CTrust", dependencies: dependencies("NIOSSL"), path: "Sources/Support/CTrust"),
     .target(name: "CNode", path: "Sources/Support/CNode"),
@@ -167,6 +169,8 @@ let modules: [Target] = [
     module("Etcd/EtcdMessages", "Documents Store"),
     // The store protocol over gRPC.
     module("Storage/RemoteStore", "EtcdMessages HTTP NIOCore"),
+    // What the plugins on Kubernetes' objects share with those on plain keys.
+    module("Storage/PluginCore", "Host RemoteStore DequeModule HeapModule NIOCore NIOPosix"),
     // The B-tree.
     module("Storage/LMDB", "Basics CLMDB"),
     // Revisioned keys on that B-tree.
@@ -278,8 +282,7 @@ let modules: [Target] = [
     // Runs reconcilers on a `ClusterView`.
     module(
         "Kubernetes/PluginKit/Reconciling",
-        "CCrashGuard ClusterView CustomResources DynamicAdmission Stalls DequeModule HeapModule "
-            + "Logging"),
+        "CCrashGuard ClusterView CustomResources DynamicAdmission PluginCore Stalls Logging"),
     // Divides the network process's memory among namespaces.
     module("Kubernetes/PluginKit/NetworkBudget", "ClusterView GatewayKinds"),
     // The Kubernetes HTTP API.
@@ -350,13 +353,15 @@ let modules: [Target] = [
     // What a change would do to a copy of a cluster.
     module("Plugins/Plan/Planning", "Sandbox"),
     // The library for writing plugins.
-    module(
-        "Libraries/MartletPlugin",
-        "KubernetesClient Reconciling RemoteStore Logging NIOCore NIOPosix"),
+    module("Libraries/MartletPlugin", "KubernetesClient Reconciling Logging NIOCore"),
     // The library for testing plugins.
     module("Libraries/MartletTesting", "MartletPlugin Sandbox"),
     // The store as a library: embedded, as a client, or in memory.
-    module("Libraries/MartletStore", "Backup LocalStore RemoteStore NIOCore NIOPosix"),
+    module("Libraries/MartletStore", "Backup LocalStore PluginCore NIOCore NIOPosix"),
+    // Clusters of replicas under faults, in one thread.
+    library("fuzz/Simulator", "Documents ReplicaCore"),
+    // The library that runs a program's own code in such a cluster.
+    module("Libraries/MartletSimulation", "CClockWatch MartletStore Simulator"),
     // The backups that exist, with one verdict on each copy of a claim; pure.
     module("Plugins/Backups/Catalogue", "Basics"),
     // Decides the next work on backups, as a pure function.
@@ -436,7 +441,6 @@ let tools: [Target] = [
     library("Tests/TestSupport", "Keyspace"),
     library("fuzz/NetworkFuzzTargets", "ClusterDNS Ingress NIOCore"),
     library("fuzz/ObjectFuzzTargets", "CEL FieldManagement"),
-    library("fuzz/Simulator", "Documents ReplicaCore"),
     library("fuzz/ClusterSimulator", "Planning"),
     program("fuzz/cluster-fuzz", "CJemalloc ClusterSimulator ArgumentParser", standalone),
     library("fuzz/Targets", "Backup Bolt EtcdMessages", name: "FuzzTargets"),
@@ -503,7 +507,9 @@ let unitTests: [Target] = [
     tests("LMDB", "LMDB"),
     tests("Maintenance", "Maintenance TestSupport"),
     tests("ManifestFolder", "ManifestFolder"),
-    tests("MartletStore", "EtcdAPI MartletStore PKI TestSupport NIOPosix"),
+    tests("MartletStore", "EtcdAPI MartletSimulation PKI TestSupport NIOPosix"),
+    tests("MartletSimulation", "MartletSimulation"),
+    tests("PluginCore", "PluginCore"),
     tests("ResticRepair", "ResticRepair"),
     tests("Migration", "Migration Crypto CryptoExtras"),
     tests("NetworkBudget", "NetworkBudget"),
@@ -551,12 +557,14 @@ let groups: [Target] =
     ? []
     : [
         library("tools/building/ClusterPrograms", "martlet martlet-shim martlet-dump"),
-        library("tools/building/AllPrograms", programs.joined(separator: " ")),
+        // The tutorial's test compiles against that library.
+        library(
+            "tools/building/AllPrograms", programs.joined(separator: " ") + " MartletSimulation"),
     ]
 
 let package = Package(
     name: "martlet",
-    products: words("MartletPlugin MartletStore MartletTesting").map {
+    products: words("MartletPlugin MartletSimulation MartletStore MartletTesting").map {
         Product.library(name: $0, targets: [$0])
     } + programs.map { Product.executable(name: $0, targets: [$0]) },
     dependencies: [

@@ -66,8 +66,8 @@ OUT_OF_REACH = {
     "ClusterDNS": ("Sources/Kubernetes/Pipeline", "Sources/Kubernetes/PluginKit/Reconciling"),
     "Backups": ("Sources/Plugins/APIServer", "Sources/Plugins/NodeAgent/CRI",
                 "Sources/Plugins/Network/Ingress", "Sources/Plugins/Network/ServiceProxy"),
-    **dict.fromkeys(("Credentials", "HostFiles", "MartletPlugin", "MartletStore"),
-                    ("Sources/Plugins",)),
+    **dict.fromkeys(("Credentials", "HostFiles", "MartletPlugin", "MartletSimulation",
+                     "MartletStore"), ("Sources/Plugins",)),
 }
 # All that `martlet dump` may reach of the plugins: the format of backups, and undo's pure core.
 FOR_INSPECTION = ("BackupFiles", "Catalogue", "Rewinding")
@@ -87,21 +87,22 @@ def plugin(module: Target) -> str | None:
 def is_engine(module: Target) -> bool:
     """What only a process with a replica needs. All else works through the Store protocol."""
     return folder(module) in ("Storage", "Etcd") and module.name not in (
-        "EtcdMessages", "RemoteStore", "Store")
+        "EtcdMessages", "PluginCore", "RemoteStore", "Store")
 
 
 def may_use_engine(module: Target) -> bool:
     # The dashboard lists the replica's backups, and the sandbox has a keyspace of its own.
     return (is_engine(module) or folder(module) in ("Hosts", "Programs")
             or plugin(module) == "Backups"
-            or module.name in ("Dashboard", "MartletStore", "Sandbox"))
+            or module.name in ("Dashboard", "MartletSimulation", "MartletStore", "Sandbox"))
 
 
 def is_in_allowed_folder(module: Target, imported: Target) -> bool:
     # A backup holds a host's files. Maintenance examines a host with the server's own checks.
     return (folder(imported) in FOLDERS.get(folder(module), ())
             or (plugin(module), folder(imported)) == ("Backups", "Hosts")
-            or (module.name, imported.name) == ("Maintenance", "Server"))
+            or (module.name, imported.name) in (("Maintenance", "Server"),
+                                                ("MartletSimulation", "Simulator")))
 
 
 def objection(module: Target, imported: Target) -> str | None:

@@ -1,11 +1,9 @@
 @_exported public import Basics
 @_exported public import Documents
-import Glibc
 @_exported public import Kinds
 import Logging
-import NIOCore
-import NIOPosix
 @_exported public import Objects
+import PluginCore
 @_exported public import Reconciling
 import Store
 @_exported public import Views
@@ -15,9 +13,6 @@ public enum Plugin {
     public struct StartError: Error, CustomStringConvertible {
         public let description: String
     }
-
-    /// The server closes its end of this descriptor when it stops.
-    private static let linkDescriptor: Int32 = 3
 
     /// Runs the reconcilers while this process leads `name`, and returns when the server stops.
     ///
@@ -29,47 +24,27 @@ public enum Plugin {
             throw StartError(
                 description: "a plugin needs a DNS label as its name, and a kind to watch")
         }
-        func value(_ flag: String) -> String? {
-            CommandLine.arguments.drop { $0 != flag }.dropFirst().first
+        guard !CommandLine.arguments.contains(PluginLink.storeOnlyFlag) else {
+            throw StartError(
+                description: "this plugin needs Kubernetes, and the store runs without")
         }
-        guard let folder = value("--socket-folder") else {
-            throw StartError(description: "start this program with: martlet up --plugin PATH")
+        let server: ServerLink
+        do { server = ServerLink(try PluginLink()) } catch {
+            throw StartError(description: error.description)
         }
-        let server = try ServerLink(
-            socketFolder: folder, isOnEtcd: CommandLine.arguments.contains("--on-etcd"))
         var configuration = PluginHost.Configuration(
             plugin: "plugin-" + name, kinds: Array(Set(kinds)))
         configuration.fieldManager = name
-        configuration.log = Logger(lines: {
-            _ = unsafe write(STDERR_FILENO, $0 + "\n", $0.utf8.count + 1)
-        })
+        configuration.log = Logger(lines: PluginLink.log)
         configuration.environment = try server.environment(
             namesOnly: kinds.contains(.event) ? [] : [.event],
-            serviceRange: value("--service-cidr"), log: configuration.log)
-        configuration.environment.crashDirectory = value("--crash-dir")
-        let link: any Channel = try await ClientBootstrap(
-            group: MultiThreadedEventLoopGroup.singleton
-        )
-        .withConnectedSocket(linkDescriptor).get()
-        let work: Task<Void, Never> = Task { [configuration] in
+            serviceRange: PluginLink.argument("--service-cidr"), log: configuration.log)
+        configuration.environment.crashDirectory = PluginLink.argument("--crash-dir")
+        try await PluginLink.whileServerRuns { [configuration] in
             await PluginHost(
                 store: server.store, configuration: configuration, seed: .random(in: .min ... .max),
                 reconcilers: { reconcilers }
             ).run()
-            link.close(promise: nil)
         }
-        await withTaskCancellationHandler {
-            try? await link.closeFuture.get()
-        } onCancel: {
-            work.cancel()
-        }
-        work.cancel()
-        // Time to hand over the leadership. A reconciler that never returns is left behind.
-        let grace: Task<Void, any Error> = Task { try await Task.sleep(for: .milliseconds(700)) }
-        Task {
-            await work.value
-            grace.cancel()
-        }
-        _ = await grace.result
     }
 }

@@ -2,16 +2,15 @@ import Admission
 import Basics
 package import Documents
 import DynamicAdmission
-import Glibc
 import HTTP
 import Host
 import KubernetesClient
 package import Logging
 import NIOCore
-import NIOPosix
 import ObjectCache
 package import Objects
 import Pipeline
+package import PluginCore
 import Reconciling
 package import RemoteStore
 import Store
@@ -19,19 +18,14 @@ package import Streams
 
 /// What a plugin process gets from its server: the store, and the way to the nodes.
 package struct ServerLink: Sendable {
-    package static let socketName: String = "/store.sock"
-
     package let store: RemoteStore
     package let backends: BackendClient
     private let api: KubernetesClient
 
-    package init(socketFolder: String, isOnEtcd: Bool) throws {
-        let socketPath: String = try Self.claimSocket(in: socketFolder)
-        let group: any EventLoopGroup = MultiThreadedEventLoopGroup(numberOfThreads: 1)
-        let channel = GRPCChannel(
-            endpoints: [GRPCChannel.Endpoint(unixPath: socketPath)], tls: nil, group: group)
-        store = RemoteStore(channel: channel, timeoutMilliseconds: 60_000, commitsWhole: !isOnEtcd)
-        let socket = LocalConnection(path: socketPath, group: group)
+    package init(_ link: PluginLink) {
+        let group: any EventLoopGroup = link.group
+        store = link.store
+        let socket = LocalConnection(path: link.socketPath, group: group)
         api = KubernetesClient { request, body in
             try await withTimeout(milliseconds: 30_000) {
                 try await socket.connection().request(request, body: body)
@@ -40,19 +34,6 @@ package struct ServerLink: Sendable {
         backends = BackendClient(group: group) {
             try await socket.connection().openStream($0.streamTarget).stream
         }
-    }
-
-    /// Removes the socket's name, and returns a path that still reaches it.
-    private static func claimSocket(in folder: String) throws -> String {
-        // O_PATH, which Glibc does not export to Swift.
-        let pathOnly: Int32 = 0o10000000
-        let handle: Int32 = unsafe open(folder + socketName, pathOnly | O_CLOEXEC)
-        guard handle >= 0 else {
-            throw Plugin.StartError(description: "cannot open \(folder): \(errnoText(errno))")
-        }
-        _ = unsafe unlink(folder + socketName)
-        _ = unsafe rmdir(folder)
-        return "/proc/self/fd/\(handle)"
     }
 
     package func environment(

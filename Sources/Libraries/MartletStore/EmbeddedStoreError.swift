@@ -49,3 +49,10 @@ extension EmbeddedStoreError {
     static let sessionLost: Self = Self(
         .leaseNotFound, "the session's lease has ended, or may have")
 }
+
+extension EmbeddedStoreError {
+    /// Whether a correct program can meet it, and should try again or start over.
+    package var isPassing: Bool {
+        [.unavailable, .leaseNotFound, .lockLost, .locked, .compacted, .noSpace].contains(code)
+    }
+}

@@ -8,6 +8,7 @@ import Store
 /// - `EmbeddedStore` is durable, and runs in your process, alone or as one replica of several.
 /// - `StoreClient` connects to a running Martlet store or to etcd.
 /// - `MemoryStore` keeps nothing on disk, and is meant for tests.
+/// - The library `MartletSimulation` gives your code a simulated store, under faults.
 ///
 /// Reads and writes are linearizable. A store may be used from many tasks at once.
 public protocol KeyValueStore: Sendable {
@@ -23,7 +24,7 @@ public struct StoreHandle: KeyValueStore {
     /// The conditions of the locks under which every write takes place.
     var fences: [Compare] = []
 
-    init(_ backend: any StoreBackend) { self.backend = backend }
+    package init(_ backend: any StoreBackend) { self.backend = backend }
 
     public var handle: StoreHandle { self }
 }
@@ -87,12 +88,12 @@ extension StoreHandle {
     ) async throws -> Value {
         try await withCheckedThrowingContinuation { continuation in
             let waiter: Locked<CheckedContinuation<Value, any Error>?> = Locked(continuation)
-            let timer: Task<Void, any Error> = Task {
-                try await Task.sleep(for: max(.zero, min(timeout, .seconds(86_400))))
+            let timer: Task<Void, any Error> = Task(executorPreference: backend.executor) {
+                try await clock.sleep(for: min(timeout, .seconds(86_400)))
                 let error = EmbeddedStoreError(.unavailable, "no answer within \(timeout)")
                 waiter.withLock { $0.take() }?.resume(throwing: error)
             }
-            Task {
+            Task(executorPreference: backend.executor) {
                 defer { timer.cancel() }
                 do {
                     let value: Value = try await request()

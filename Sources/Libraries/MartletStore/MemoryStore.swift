@@ -2,6 +2,7 @@ import Basics
 import Glibc
 import Host
 import Keyspace
+package import Store
 
 /// A store that lives only as long as this object, for tests.
 ///
@@ -39,7 +40,7 @@ public final class MemoryStore: KeyValueStore, StoreBackend {
         open.withLock { $0.take() }?.stop()
     }
 
-    func store() throws(EmbeddedStoreError) -> any Store {
+    package func store() throws(EmbeddedStoreError) -> any Store {
         guard let store: LoglessStore = open.withLock({ $0 }) else { throw .closed }
         return store
     }

@@ -1,7 +1,8 @@
-import Store
+import Basics
+package import Store
 
 /// What differs between the ways to open a store.
-protocol StoreBackend: Sendable {
+package protocol StoreBackend: Sendable {
     /// Throws once the store is closed or has failed.
     func store() throws(EmbeddedStoreError) -> any Store
 
@@ -15,10 +16,20 @@ protocol StoreBackend: Sendable {
 
     /// Throws if the store is unavailable for a reason that no retry can remove.
     func requireHope() throws(EmbeddedStoreError)
+
+    /// The time since some moment of this process.
+    var now: Duration { get }
+
+    func sleep(until time: Duration) async throws
+
+    func randomBits() -> UInt64
+
+    /// Where the library's own unstructured tasks run; nil for anywhere.
+    var executor: (any TaskExecutor)? { get }
 }
 
 /// The revision after which a watch begins.
-enum WatchStart: Sendable {
+package enum WatchStart: Sendable {
     case known(Int64)
     case asked(Task<Int64, any Error>)
 
@@ -33,22 +44,36 @@ enum WatchStart: Sendable {
 }
 
 extension StoreBackend {
-    func storeForRequest() async throws(EmbeddedStoreError) -> any Store { try store() }
+    package func storeForRequest() async throws(EmbeddedStoreError) -> any Store { try store() }
 
-    func readLocally(_ request: RangeRequest) async throws -> RangeResponse {
+    package func readLocally(_ request: RangeRequest) async throws -> RangeResponse {
         var request: RangeRequest = request
         request.isSerializable = true
         return try await store().range(request)
     }
 
-    func watchStart() throws(EmbeddedStoreError) -> WatchStart {
+    package func watchStart() throws(EmbeddedStoreError) -> WatchStart {
         guard let newest: Int64 = try store().newestRevision else {
             throw EmbeddedStoreError(.unavailable, "the replica is waiting for a snapshot")
         }
         return .known(newest)
     }
 
-    func requireHope() throws(EmbeddedStoreError) {}
+    package func requireHope() throws(EmbeddedStoreError) {}
+
+    package var now: Duration { .nanoseconds(MonotonicTime.now().nanoseconds) }
+
+    package func sleep(until time: Duration) async throws {
+        // A sleep of more than a century would overflow the system's timers.
+        try await Task.sleep(for: max(.zero, min(time - now, .seconds(1 << 32))))
+    }
+
+    package func randomBits() -> UInt64 { .random(in: .min ... .max) }
+
+    package var executor: (any TaskExecutor)? { nil }
+
+    /// Waits a moment before the next try of a request that found the store unavailable.
+    func pauseBeforeRetry() async { try? await sleep(until: now + .milliseconds(50)) }
 
     /// The error of a request, or its cause if the store has closed or failed meanwhile.
     func explained(_ error: any Error) -> EmbeddedStoreError {
@@ -63,18 +88,17 @@ extension StoreBackend {
     }
 }
 
-/// Waits a moment before the next try of a request that found the store unavailable.
-func pauseBeforeRetry() async { try? await Task.sleep(for: .milliseconds(50)) }
-
-/// Repeats a request that does no harm twice, until it is answered or the task is cancelled.
-func untilAvailable<Value>(
-    _ request: () async throws(EmbeddedStoreError) -> Value
-) async throws(EmbeddedStoreError) -> Value {
-    while !Task.isCancelled {
-        do { return try await request() } catch {
-            guard error.code == .unavailable else { throw error }
-            await pauseBeforeRetry()
+extension StoreHandle {
+    /// Repeats a request that does no harm twice, until it is answered or the task is cancelled.
+    func untilAvailable<Value>(
+        _ request: () async throws(EmbeddedStoreError) -> Value
+    ) async throws(EmbeddedStoreError) -> Value {
+        while !Task.isCancelled {
+            do { return try await request() } catch {
+                guard error.code == .unavailable else { throw error }
+                await backend.pauseBeforeRetry()
+            }
         }
+        throw EmbeddedStoreError(CancellationError())
     }
-    throw EmbeddedStoreError(CancellationError())
 }

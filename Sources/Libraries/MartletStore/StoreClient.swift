@@ -3,7 +3,7 @@ import HTTP
 import NIOCore
 import NIOPosix
 import RemoteStore
-import Store
+package import Store
 
 /// A connection to a running Martlet store, or to etcd.
 ///
@@ -28,7 +28,7 @@ public final class StoreClient: KeyValueStore, StoreBackend {
 
     private let state: Locked<State>
 
-    private init(_ remote: RemoteStore) { state = Locked(State(remote: remote)) }
+    init(_ remote: RemoteStore) { state = Locked(State(remote: remote)) }
 
     deinit { close() }
 
@@ -58,17 +58,17 @@ public final class StoreClient: KeyValueStore, StoreBackend {
     /// Ends all requests and watches with `closed`.
     public func close() { state.withLock { $0.remote.take() }?.close() }
 
-    func store() throws(EmbeddedStoreError) -> any Store {
+    package func store() throws(EmbeddedStoreError) -> any Store {
         guard let remote: RemoteStore = state.withLock({ $0.remote }) else { throw .closed }
         return remote
     }
 
-    func storeForRequest() async throws(EmbeddedStoreError) -> any Store {
+    package func storeForRequest() async throws(EmbeddedStoreError) -> any Store {
         _ = await state.withLock { $0.question }?.result
         return try store()
     }
 
-    func watchStart() throws(EmbeddedStoreError) -> WatchStart {
+    package func watchStart() throws(EmbeddedStoreError) -> WatchStart {
         let remote: any Store = try store()
         return state.withLock { state in
             let question: Task<Int64, any Error> = Task { [earlier = state.question] in

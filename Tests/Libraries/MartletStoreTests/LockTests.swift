@@ -3,8 +3,9 @@ import Foundation
 import MartletStore
 import Testing
 
-/// Returns when the task is cancelled.
-private func untilCancelled() async { try? await Task.sleep(for: .seconds(3600)) }
+extension KeyValueStore {
+    fileprivate func untilCancelled() async { try? await clock.sleep(for: .seconds(3600)) }
+}
 
 @Suite(.timeLimit(.minutes(5))) struct LockTests {
     @Test(arguments: Way.all) func `Holders take turns with rising tokens`(way: Way) async throws {
@@ -35,10 +36,12 @@ private func untilCancelled() async { try? await Task.sleep(for: .seconds(3600))
                     try await store.withLock("lock", waits: false) { _ in }
                 }
                 #expect(refusal == .locked)
-                let waiter = Task { try await store.withLock("lock", seconds: 60) { _ in } }
-                try await wait(for: 2, under: "lock/", in: store)
-                waiter.cancel()
-                #expect(await errorCode { try await waiter.value } == .cancelled)
+                try await withThrowingTaskGroup(of: Void.self) { waiters in
+                    waiters.addTask { try await store.withLock("lock", seconds: 60) { _ in } }
+                    try await wait(for: 2, under: "lock/", in: store)
+                    waiters.cancelAll()
+                    #expect(await errorCode { try await waiters.next() } == .cancelled)
+                }
                 #expect(try await store.count(.prefix("lock/")) == 1)
             }
         }
@@ -54,7 +57,7 @@ private func untilCancelled() async { try? await Task.sleep(for: .seconds(3600))
                     #expect(try await store.get("k")?.revision == revision)
                     #expect(try await !lock.store.compareAndSwap("k", revision: nil, to: []))
                     try await store.delete(.prefix("lock/"))
-                    await untilCancelled()
+                    await store.untilCancelled()
                     #expect(await errorCode { try await lock.store.put("k", [2]) } == .lockLost)
                     let late = await errorCode {
                         try await lock.store.transaction { work in work.delete("k") }
@@ -72,18 +75,16 @@ private func untilCancelled() async { try? await Task.sleep(for: .seconds(3600))
         try await way.with { store in
             let leaders = store.leaders(of: "boss").makeAsyncIterator()
             #expect(try await leaders.next() == .some(nil))
-            let second = try await store.withLeadership(of: "boss", value: "a".utf8, seconds: 60) {
-                own in
-                let second = Task {
-                    try await store.withLeadership(of: "boss", value: "b".utf8, seconds: 60) { _ in
-                    }
-                }
+            async let second: Void = {
+                try await wait(for: 1, under: "boss/", in: store)
+                try await store.withLeadership(of: "boss", value: "b".utf8, seconds: 60) { _ in }
+            }()
+            try await store.withLeadership(of: "boss", value: "a".utf8, seconds: 60) { own in
                 try await wait(for: 2, under: "boss/", in: store)
                 try await own.proclaim("a2".utf8)
                 #expect(try await store.leader(of: "boss")?.createRevision == own.fencingToken)
-                return second
             }
-            try await second.value
+            try await second
             for expected in ["a", "a2", "b", nil] {
                 #expect(try await leaders.next().map(\.?.text) == .some(expected))
             }
@@ -113,7 +114,7 @@ private func untilCancelled() async { try? await Task.sleep(for: .seconds(3600))
                 #expect(try await store.get("renewed") != nil)
                 store.advance(seconds: 9)
                 #expect(try await store.get("renewed") == nil)
-                await untilCancelled()
+                await store.untilCancelled()
             }
         }
         #expect(outcome == .leaseNotFound)

@@ -1,19 +1,20 @@
+import Basics
 import EtcdAPI
 import Foundation
 import HTTP
-import MartletStore
+import MartletSimulation
 import NIOPosix
 import TestSupport
 import Testing
 
 /// The ways to open a store. One suite of tests runs on all of them.
 enum Way: CaseIterable {
-    case embedded, memory, martletServer, etcdServer
+    case embedded, memory, martletServer, etcdServer, simulated
 
     static let etcdFolder = ProcessInfo.processInfo.environment["MARTLET_TEST_ETCD_FOLDER"]
     static let all = allCases.filter { $0 != .etcdServer || etcdFolder != nil }
 
-    func with(_ body: (any KeyValueStore) async throws -> Void) async throws {
+    func with(_ body: @escaping @Sendable (any KeyValueStore) async throws -> Void) async throws {
         switch self {
         case .embedded:
             let folder = TemporaryDirectory()
@@ -21,6 +22,17 @@ enum Way: CaseIterable {
             let store = try await EmbeddedStore.open(folder.path + "/data")
             try await body(store)
             try await store.close()
+        case .simulated:
+            let isDone = Locked(false)
+            try await StoreSimulation(seeds: 1...1, faults: [], faultTime: .seconds(600)).run {
+                world in
+                world.workload("test") { store in
+                    try store.require(store.restarts == 0, "the test has thrown nothing")
+                    try await body(store)
+                    isDone.withLock { $0 = true }
+                }
+            }
+            #expect(isDone.withLock { $0 })
         case .memory: try await body(MemoryStore())
         case .martletServer, .etcdServer:
             try await withClient { client, _ in try await body(client) }

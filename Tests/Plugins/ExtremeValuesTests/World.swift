@@ -7,6 +7,7 @@ import Kinds
 import ObjectCache
 import Objects
 import Pipeline
+import PluginCore
 import PluginParameters
 import Reconciling
 import Scheduler
@@ -23,7 +24,7 @@ struct World {
     private let pipeline: WritePipeline
     private var reconcilers: [any Reconciler] =
         ControllerService.reconcilers() + [LoadBalancerController(), Scheduler()]
-    private var queue = Reconciling.WorkQueue<WorkKey>()
+    private var queue = PluginCore.WorkQueue<WorkKey>()
     private(set) var view = ClusterView(kinds: Kinds.all)
     var now = WallTime(seconds: 1_800_000_000)
     var random: SeededRandom

@@ -3,7 +3,8 @@ public import Keyspace
 
 /// A second, dumb keyspace: an ordered list of the newest key values. It is the oracle for what
 /// the production keyspace answers and holds, and what the search for an order of operations runs.
-/// It knows what simulated clients send; nested transactions and sorted ranges they do not.
+/// It knows every write, but neither sorts nor limits a range, because the clients whose answers
+/// are judged ask for neither.
 public struct ModelKeyspace: Sendable {
     public private(set) var items: [KeyValue] = []
     /// Sum of the hashes of `items`.
@@ -75,7 +76,7 @@ public struct ModelKeyspace: Sendable {
         _ request: TransactionRequest
     ) -> Result<TransactionResponse, StoreError> {
         let succeeded = request.compares.allSatisfy(holds)
-        let operations = succeeded ? request.success : request.failure
+        let operations: [Operation] = flattened(succeeded ? request.success : request.failure)
         for operation in operations {
             if let error = refusal(of: operation) { return .failure(error) }
         }
@@ -84,6 +85,14 @@ public struct ModelKeyspace: Sendable {
         if !events.isEmpty { revision = next }
         return .success(
             TransactionResponse(revision: revision, succeeded: succeeded, responses: responses))
+    }
+
+    /// The comparisons of nested transactions all see the state before the outermost one.
+    private func flattened(_ operations: [Operation]) -> [Operation] {
+        operations.flatMap { operation -> [Operation] in
+            guard case .transaction(let inner) = operation else { return [operation] }
+            return flattened(inner.compares.allSatisfy(holds) ? inner.success : inner.failure)
+        }
     }
 
     /// What refuses a whole transaction. Ranges at a revision are asked of keys that never were:
@@ -112,7 +121,7 @@ public struct ModelKeyspace: Sendable {
                 DeleteRangeResponse(
                     deleted: Int64(gone.count), previous: request.wantsPrevious ? gone : []))
         case .transaction:
-            preconditionFailure("simulated clients nest no transactions")
+            preconditionFailure("nested transactions have been flattened")
         }
     }
 
@@ -148,7 +157,12 @@ public struct ModelKeyspace: Sendable {
     }
 
     private func holds(_ compare: Compare) -> Bool {
-        let item = find(compare.range.start)
+        guard compare.range.end != .single else { return holds(compare, find(compare.range.start)) }
+        let found: [KeyValue] = items.filter { compare.range.contains($0.key) }
+        return found.isEmpty ? holds(compare, nil) : found.allSatisfy { holds(compare, $0) }
+    }
+
+    private func holds(_ compare: Compare, _ item: KeyValue?) -> Bool {
         let order: (Int64, Int64)
         switch compare.target {
         case .value(let value):

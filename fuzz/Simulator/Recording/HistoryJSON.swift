@@ -47,8 +47,11 @@ enum HistoryJSON {
         case (.equal, .value(let value)): json["value"] = .text(value)
         case (.equal, .version(let version)): json["version"] = .integer(version)
         case (.equal, .modRevision(let revision)): json["modRevision"] = .integer(revision)
+        case (.equal, .createRevision(let revision)): json["createRevision"] = .integer(revision)
+        case (.less, .modRevision(let revision)): json["unchangedSince"] = .integer(revision - 1)
         default: preconditionFailure("simulated clients do not send \(compare)")
         }
+        json["end"] = of(compare.range, type: "")["end"]
         return json
     }
 
@@ -79,6 +82,8 @@ enum HistoryJSON {
         case .range(let request):
             json = of(request.range, type: "range")
             if request.revision != 0 { json["revision"] = .integer(request.revision) }
+            if request.limit != 0 { json["limit"] = .integer(request.limit) }
+            if request.isSerializable { json["local"] = true }
         case .transaction(let request): json = of(Command.transaction(request))
         }
         return json

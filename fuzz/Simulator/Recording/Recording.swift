@@ -9,12 +9,20 @@ public struct Recording {
     private let world: Simulation
 
     /// Runs the seed until it ends or breaks a promise.
-    public init(_ options: Simulation.Options) {
-        let world = Simulation(options)
-        world.timeline = Timeline(replicas: world.scenario.places)
+    public init(_ options: Simulation.Options) { self.init(options, nil, keepsTimeline: true) }
+
+    /// - Parameter keepsTimeline: false is faster, and makes no `page`.
+    package init(
+        _ options: Simulation.Options, _ application: ApplicationPlan?, keepsTimeline: Bool
+    ) {
+        let world = Simulation(options, application: application)
+        if keepsTimeline { world.timeline = Timeline(replicas: world.scenario.places) }
         self.world = world
         result = Result { () throws(Violation) in try world.run() }
     }
+
+    /// Each request of an application. Two runs of one seed must have the same.
+    package var requestLines: [String] { world.operations.indices.map(world.requestLine) }
 
     /// The clients' operations as one JSON document.
     public var history: Bytes { document.bytes() + [0x0a] }
@@ -27,6 +35,7 @@ public struct Recording {
         run["steps"] = .number(world.steps)
         run["end"] = .number(world.now)
         run["timeline"] = world.timeline?.json
+        run["processes"] = world.guest.map { .list($0.plan.application.processNames, JSON.string) }
         switch result {
         case .success(let outcome): run["undecided"] = .bool(outcome.undecided > 0)
         case .failure(let violation): run["violation"] = violation.json

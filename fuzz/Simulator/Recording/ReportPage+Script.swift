@@ -10,10 +10,12 @@ extension ReportPage {
         const cuts = spans(run.timeline.cuts).filter(cut => cut.links.length);
         const phases = spans(run.timeline.phases);
         const members = spans(run.timeline.members);
-        const faults = run.timeline.faults;
+        const faults = run.timeline.faults, clientFaults = run.timeline.clientFaults ?? [];
+        const clientName = client => run.processes?.[client] ?? `client ${client}`;
         const operations =
           run.operations.map(op => ({ ...op, time: op.callTime, end: op.endTime ?? run.end }));
-        const clients = [...new Set(operations.map(op => op.client))].sort((a, b) => a - b);
+        const clients = [...new Set([...operations, ...clientFaults].map(op => op.client))]
+          .sort((a, b) => a - b);
         // A bad history is found at the end of the run, but is about an earlier operation.
         const culprit =
           operations[run.violation?.message.match(/(?:no place for \[|^operation )(\d+):/)?.[1]];
@@ -41,18 +43,25 @@ extension ReportPage {
             .map(([a, b]) => `${a}${isCut(b, a) ? "↔" : "→"}${b}`).join(", ") + " cut";
         }
 
+        function testText({ value, modRevision, createRevision, unchangedSince }) {
+          if (value !== undefined) return `= ${short(value)}`;
+          if (unchangedSince !== undefined) return `unchanged since @${unchangedSince}`;
+          return createRevision === undefined ? `@${modRevision}` : `created @${createRevision}`;
+        }
+
         function requestText(request) {
           const { type, key, end, revision } = request;
           if (request.compare) {
-            // The other comparisons always hold, and only make the request unique.
-            const tests = request.compare.filter(test => test.key.startsWith("key")).map(test =>
-              `if ${test.key} ${test.value ? "= " + short(test.value) : "@" + test.modRevision}: `);
+            // The other comparisons of the built-in clients always hold, and make the request unique.
+            const tests = request.compare.filter(test => run.processes || test.key.startsWith("key"))
+              .map(test => `if ${test.key} ${testText(test)}: `);
             return tests.join("") + request.success.map(requestText).join(", ");
           }
           if (type === "put") return `put ${key} = ${short(request.value)}`;
           if (request.lease) return `${type} lease ${request.lease}`;
           const keys = key === "" ? "all" : end ? `[${key}, ${end})` : key;
-          return [type === "range" ? "get" : type, keys, revision && `@${revision}`]
+          return [request.local && "local", type === "range" ? "get" : type, keys,
+            revision && `@${revision}`, request.limit && `limit ${request.limit}`]
             .filter(Boolean).join(" ");
         }
 
@@ -65,8 +74,9 @@ extension ReportPage {
 
         function operationText(op) {
           const found = (op.response?.kvs ?? op.response?.results?.flat() ?? [])
-            .map(kv => `\n           ${kv.key} = ${short(kv.value)} @${kv.modRevision}`);
-          return `Operation ${op.id}: client ${op.client} at replica ${op.replica}, ${during(op)}\n`
+            .filter(kv => kv.key).map(kv => `\n           ${kv.key} = ${short(kv.value)} @${kv.modRevision}`);
+          return `Operation ${op.id}: ${clientName(op.client)} at replica ${op.replica}, `
+            + `${during(op)}\n`
             + `request:   ${requestText(op.request)}\nresponse:  ${answerText(op)}`
             + found.join("");
         }
@@ -78,6 +88,7 @@ extension ReportPage {
           ...(run.path ?? []).map((text, i) => ({ time: (i + 1) * 1e6, text })),
           ...members.map(({ time, name }) => ({ time, text: `committed members: ${name}` })),
           ...faults.map(fault => ({ ...fault, text: faultText(fault) })),
+          ...clientFaults,
           ...run.timeline.cuts.slice(1).map(cut =>
             ({ ...cut, text: `network: ${cut.links.length ? cutText(cut) : "all links work"}` })),
           ...lanes.flatMap((lane, i) => lane
@@ -88,7 +99,8 @@ extension ReportPage {
 
     /// The lanes, for the stretch of time that is in view.
     static let chart: String = #"""
-        const chart = $("#chart"), left = 72;
+        const chart = $("#chart");
+        const left = Math.max(72, ...clients.map(client => 7 * clientName(client).length));
         let view, chosen, width;
         const x = time => left + (width - left)
           * Math.min(1, Math.max(0, (time - view.time) / (view.end - view.time)));
@@ -182,7 +194,12 @@ extension ReportPage {
             drawFaults(i + 1, y);
             y += 38;
           });
-          clients.forEach((client, row) => name(`client ${client}`, y + 20 * row + 13));
+          clients.forEach((client, row) => name(clientName(client), y + 20 * row + 13));
+          for (const fault of clientFaults.filter(inView)) {
+            const kind = { killClient: "down", pauseClient: "paused" }[fault.name] ?? "partition";
+            bar(fault, kind, y + 20 * clients.indexOf(fault.client), 18,
+              `${fault.text}, ${during(fault)}`, [fault.text, fault.name]);
+          }
           for (const op of operations.filter(inView)) {
             bar(op, `operation ${kindOf(op)}`, y + 20 * clients.indexOf(op.client) + 2, 14,
               operationText(op), [`at replica ${op.replica}`, `at ${op.replica}`]);
@@ -243,7 +260,8 @@ extension ReportPage {
           showReplicas(name === "Violation" ? brokenAt : view.end);
           fill("event", events, ["event"], event => [event.text]);
           fill("operation", operations, ["id", "client", "replica", "request", "response"],
-            op => [link(op), op.client, op.replica, requestText(op.request), answerText(op)]);
+            op => [link(op), run.processes?.[op.client] ?? op.client, op.replica,
+              requestText(op.request), answerText(op)]);
         }
 
         function choose(item, text) {
@@ -292,14 +310,16 @@ extension ReportPage {
             element("details", {}, element("summary", {}, "The checker's message"), message));
         }
 
-        document.title = $("h1").textContent = `raft-fuzz, seed ${run.seed}`;
+        document.title = $("h1").textContent =
+          `${run.processes ? "Simulation" : "raft-fuzz"}, seed ${run.seed}`;
         $("#command").textContent = run.command;
         $("#settings").textContent = run.settings;
         $("#verdict").textContent = run.undecided ? "No violation; history undecided" : "Passed";
         if (run.command.includes("--plant-bug")) $("#verdict").textContent = "Bug not found";
         const terms = lanes.flat().filter(state => state.name === "leader").map(led => led.term);
         $("#totals").textContent = [
-          count(faults.length, "fault"), count(new Set(terms).size, "election"),
+          count(faults.length + clientFaults.length, "fault"),
+          count(new Set(terms).size, "election"),
           count(operations.length, "operation"), count(run.steps, "step"),
           `${seconds(run.end, 1)} simulated`].join(" · ");
         const present = new Set([...lanes.flat().map(state => state.name),

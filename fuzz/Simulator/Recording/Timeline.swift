@@ -27,6 +27,8 @@ struct Timeline {
     private var numbers: [UInt64: Int] = [:]
     var phases: [(time: UInt64, name: String)] = [(0, "faults")]
     var faults: [(time: UInt64, kind: FaultKind, replica: Int?)] = []
+    var clientFaults: [(time: UInt64, end: UInt64, kind: ClientFault, client: Int, text: String)] =
+        []
 
     init(replicas: Int) {
         lanes = Array(repeating: [], count: replicas)
@@ -91,6 +93,12 @@ struct Timeline {
             [
                 "time": .number(time), "name": .string(kind.rawValue),
                 "summary": .string(kind.summary), "replica": .number(replica ?? 0),
+            ]
+        }
+        json["clientFaults"] = .list(clientFaults) { time, end, kind, client, text in
+            [
+                "time": .number(time), "end": .number(end), "name": .string(kind.rawValue),
+                "client": .number(client), "text": .string(text),
             ]
         }
         return json

@@ -263,7 +263,8 @@ extension Simulation {
             index += 1
         }
         process.applied = applied
-        process.mustCompare = false
+        // An application may have too many keys for a comparison after each batch.
+        guard exchange(&process.mustCompare, with: false) || guest == nil else { return }
         if let keyspace = process.environment.keyspace { try compareState(keyspace, replica) }
     }
 
@@ -271,7 +272,11 @@ extension Simulation {
         position += 1
         appliedPositions.append(position)
         let item = committed.items[Int(index) - 1]
-        if item.changesKeys { coverage.noteReached(.committedWrite, times: 1) }
+        if item.changesKeys {
+            coverage.noteReached(.committedWrite, times: 1)
+            try guest?.plan.application.check(
+                committed.model.items, revision: committed.model.revision)
+        }
         try commandTimes.applied(item.entry)
         try checkFormat(of: item.entry)
         if case .leaseRevoke(let id) = item.command {

@@ -263,6 +263,26 @@ public struct Scenario: Sendable {
         places = min(Steering.replicasMax, replicas + spares + steering.newcomers)
     }
 
+    /// Leaves out the drawn faults that are not named.
+    mutating func keep(_ names: [String]) { faults.removeAll { !names.contains($0.rawValue) } }
+
+    /// An application brings its own clients. Its replicas have the default timeouts, and leave out
+    /// the smallest settings, which cost much time and change nothing that a client can see.
+    mutating func suitApplication(_ random: inout SeededRandom) {
+        (clients, rushingClients, priorities) = (0, 0, [])
+        (heartbeatMilliseconds, electionMilliseconds) = (50, 300)
+        hasReadLeases = hasReadLeases && mayHaveReadLeases
+        (snapshotLogBytes, segmentBytes) = (16 * snapshotLogBytes, 8 * segmentBytes)
+        (commitBytes, commitMilliseconds, splitsChanges) = (1 << 20, 30_000, false)
+        (inflightMessagesMax, messageBytesMax, recentEventBytesMax) = (64, 1 << 20, 20_000)
+        (scrubInterval, hashCheckMilliseconds) = (10_000_000, 20_000)
+        // A store that is mostly down would leave the application no time for its mistakes.
+        if random.chance(2, in: 3) {
+            (lossPer10000, latePer10000, diskSlowness) = (lossPer10000 / 10, latePer10000 / 10, 1)
+            faultInterval += 1_000_000
+        }
+    }
+
     private mutating func bringIn(_ names: [String], _ random: inout SeededRandom) {
         if names.contains("loss") { lossPer10000 = 300 + random.below(2_700) }
         if names.contains("duplicates") { duplicatePer10000 = 300 + random.below(1_700) }

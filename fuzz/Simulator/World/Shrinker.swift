@@ -8,14 +8,17 @@ public struct Shrinker {
     public private(set) var steps: Int
     public private(set) var without: [String]
 
-    public init(steps: Int, without: [String]) {
+    private let names: [String]
+
+    /// - Parameter names: what it tries to leave out, in this order; nil for all of `raft-fuzz`.
+    public init(steps: Int, without: [String], names: [String]? = nil) {
+        self.names = names ?? FaultKind.allCases.map(\.rawValue) + Scenario.weather
         self.steps = steps
         self.without = without
     }
 
     public mutating func run(fails: (_ steps: Int, _ without: [String]) -> Bool) {
-        for name in FaultKind.allCases.map(\.rawValue) + Scenario.weather
-        where !without.contains(name) {
+        for name in names where !without.contains(name) {
             if fails(steps, without + [name]) { without.append(name) }
         }
         var less = steps / 2

@@ -40,7 +40,8 @@ extension Simulation {
     // MARK: At the replica
 
     func takeRequest(_ operation: Int, _ number: Int, _ event: SimulationEvent) {
-        guard operations[operation].isOpen else { return }
+        // An application's request can arrive after its sender has given up.
+        guard operations[operation].isOpen || guest != nil else { return }
         let replica = replicas[number - 1]
         guard replica.process != nil else {
             return reply(operation, .failed(.noLeader))
@@ -59,6 +60,12 @@ extension Simulation {
             }
             write.command = command
             tell(replica, .write(write))
+        case .range(let request) where request.isSerializable:
+            let found = replica.process?.environment.keyspace?.range(request) ?? .failure(.noLeader)
+            switch found {
+            case .success(let response): reply(operation, .range(response))
+            case .failure(let error): reply(operation, .failed(error))
+            }
         case .range(let request):
             read(operation, number, deadline) { keyspace in
                 keyspace.range(request).map { .range($0) }

@@ -10,11 +10,11 @@ extension Simulation {
     private static let operationsWanted = 5
     private static let calmMicroseconds: UInt64 = 60_000_000
 
-    func converge() throws(Violation) {
+    /// Starts and mends every replica that is not gone. The partitions stay.
+    func endFaults(leavingOut choose: () -> Void = {}) throws(Violation) {
         isHealed = true
-        let healed = now
         network.unclog()
-        chooseCore()
+        choose()
         for replica in replicas where !replica.isGone {
             heldUpUntil = max(heldUpUntil, replica.syncEnd, replica.pausedUntil)
             replica.diskSlowness = 1
@@ -24,6 +24,11 @@ extension Simulation {
             if replica.files.syncsUntilFailure != nil { replica.files.syncsUntilFailure = nil }
             if replica.process == nil, replica.condition == .good { try start(replica) }
         }
+    }
+
+    func converge() throws(Violation) {
+        let healed = now
+        try endFaults(leavingOut: chooseCore)
         try outlastPartition()
         network.heal()
         try outlastSlowness()

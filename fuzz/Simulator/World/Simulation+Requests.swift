@@ -28,7 +28,7 @@ extension Simulation {
     }
 
     /// In a quarter of the seeds, clients edit the values that they have seen, which makes deltas.
-    var editsValues: Bool { options.seed % 4 == 1 }
+    var editsValues: Bool { options.seed % 4 == 1 && guest == nil }
 
     /// A guarded update, whose new value keeps much of the old one at another offset.
     private func drawEdit(of seen: KeyValue) -> Command {

@@ -123,11 +123,19 @@ public final class Simulation {
     /// Revisions that a compaction was asked for.
     var compactions: Set<Int64> = []
 
-    public init(_ options: Options) {
+    /// Not nil if an application's processes take the place of the clients and watchers.
+    let guest: ApplicationState?
+
+    public convenience init(_ options: Options) { self.init(options, application: nil) }
+
+    init(_ options: Options, application: ApplicationPlan?) {
         self.options = options
+        guest = application.map { ApplicationState($0, seed: options.seed) }
         random = SeededRandom(seed: options.seed &* 0x2545_f491_4f6c_dd1d &+ 1)
         var scenario = Scenario(&random)
+        if let application { scenario.keep(application.faults) }
         scenario.steer(options.steering, &random)
+        if application != nil { scenario.suitApplication(&random) }
         ledger = FaultLedger(owed: options.steering.faults)
         self.scenario = scenario
         network = Network(scenario.places)
@@ -150,6 +158,12 @@ public final class Simulation {
         }
         try stopBeforeCrash()
         try begin()
+        if let guest {
+            // The waiting events and replies refer to this object.
+            defer { (queue, guest.listeners) = (EventQueue(), [:]) }
+            try runApplication(guest)
+            return outcome(operations: operations.count, undecided: 0)
+        }
         if options.hasPlantedBug { try followPlantedBug() }
         try runWithFaults()
         try converge()
@@ -160,9 +174,13 @@ public final class Simulation {
             let repeated = Int(replica.settings.metrics.proposalsRepeated.value)
             coverage.noteReached(.repeatedWrite, times: repeated)
         }
-        return Outcome(
+        return outcome(operations: clients.reduce(0) { $0 + $1.successes }, undecided: undecided)
+    }
+
+    private func outcome(operations: Int, undecided: Int) -> Outcome {
+        Outcome(
             steps: steps, faultSteps: faultSteps, hash: hash.value,
-            operations: clients.reduce(0) { $0 + $1.successes }, undecided: undecided,
+            operations: operations, undecided: undecided,
             milliseconds: now / 1000, calmMilliseconds: calmMilliseconds,
             members: committed.membership.voters.count,
             hasDefaultTimeouts: scenario.hasDefaultTimeouts,
@@ -323,6 +341,9 @@ public final class Simulation {
 
     private func handleClient(_ event: SimulationEvent) throws(Violation) {
         switch event {
+        case .action(let action): try action.value()
+        case .clientReply(let operation, let reply) where guest != nil:
+            guest?.listeners.removeValue(forKey: operation)?(reply)
         case .clientStart(let client): startOperation(client)
         case .clientRequest(let operation, let number): takeRequest(operation, number, event)
         case .clientReply(let operation, let reply): takeReply(operation, reply)

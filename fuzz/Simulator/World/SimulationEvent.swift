@@ -29,6 +29,8 @@ enum SimulationEvent: Sendable {
     case fault
     case operatorLooks
     case operatorHeard(Int, isDone: Bool)
+    /// Something of an application's processes.
+    case action(OneThread<() throws(Violation) -> Void>)
     case clientStart(Int)
     case clientRequest(operation: Int, replica: Int)
     case clientReply(operation: Int, ClientReply)

@@ -1,5 +1,5 @@
 import Basics
-import ObjectCache
+import PluginCore
 public import Store
 
 /// Several plans that were made at one revision of the view and do not touch each other, to be
@@ -17,9 +17,7 @@ public struct CommitBatch: Sendable {
 
     public private(set) var members: [Member] = []
     public private(set) var byteCount = 0
-    private var written: Set<BytesKey> = []
-    private var guarded: Set<BytesKey> = []
-    private var guardedRanges: [KeyRange] = []
+    private var footprint: Footprint = Footprint()
 
     public init() {}
 
@@ -27,34 +25,12 @@ public struct CommitBatch: Sendable {
     public var mutationCount: Int { members.reduce(0) { $0 + $1.mutations.count } }
 
     /// Whether the plan neither writes what another member depends on nor the reverse.
-    public func accepts(_ plan: Plan) -> Bool {
-        for mutation in plan.mutations {
-            let key = mutation.key
-            if written.contains(BytesKey(key)) || guarded.contains(BytesKey(key)) { return false }
-            if guardedRanges.contains(where: { $0.contains(key) }) { return false }
-        }
-        for one in plan.guards {
-            switch one {
-            case .modRevision(let key, _), .createRevision(let key, _):
-                if written.contains(BytesKey(key)) { return false }
-            case .unchanged(let range, _):
-                if written.contains(where: { range.contains($0.bytes) }) { return false }
-            }
-        }
-        return true
-    }
+    public func accepts(_ plan: Plan) -> Bool { footprint.accepts(plan.guards, plan.mutations) }
 
     public mutating func add(_ key: WorkKey, _ plan: Plan, events: [CommitRequest.Mutation]) {
-        for one in plan.guards {
-            switch one {
-            case .modRevision(let key, _), .createRevision(let key, _):
-                guarded.insert(BytesKey(key))
-            case .unchanged(let range, _): guardedRanges.append(range)
-            }
-        }
-        for mutation in plan.mutations { written.insert(BytesKey(mutation.key)) }
+        footprint.add(plan.guards, plan.mutations)
         // Etcd refuses a transaction that writes one key twice. The next repeat brings the count.
-        let events = events.filter { written.insert(BytesKey($0.key)).inserted }
+        let events = events.filter { footprint.addIfNew($0) }
         byteCount += plan.byteCount
         members.append(
             Member(

@@ -3,6 +3,7 @@ import Kinds
 import ObjectCache
 import Objects
 import Pipeline
+import PluginCore
 import Store
 
 /// If a create is rejected, the key is reconciled a second time with the same random names, and

@@ -4,6 +4,7 @@ import Kinds
 import ObjectCache
 import Objects
 import Pipeline
+import PluginCore
 import Store
 
 extension PluginHost {

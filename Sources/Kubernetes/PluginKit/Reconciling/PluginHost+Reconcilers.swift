@@ -2,6 +2,7 @@ import Basics
 import Kinds
 import ObjectCache
 import Objects
+import PluginCore
 
 /// Every call of a reconciler goes through the crash guard.
 extension PluginHost {

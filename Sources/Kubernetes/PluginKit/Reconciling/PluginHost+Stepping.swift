@@ -1,5 +1,6 @@
 package import Basics
 import ObjectCache
+import PluginCore
 import Store
 
 /// One term of leadership that a simulation advances step by step, in place of `PluginHost.run`.

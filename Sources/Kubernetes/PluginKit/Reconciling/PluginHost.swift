@@ -6,6 +6,7 @@ public import Logging
 package import ObjectCache
 public import Objects
 import Pipeline
+import PluginCore
 public import Store
 
 /// The shell round the reconcilers of one plugin: leads, keeps the view, commits their plans.

@@ -6,7 +6,7 @@ import NIOPosix
 import Raft
 import Replica
 import ReplicaCore
-import Store
+package import Store
 
 /// A durable key-value store in this process. Reads and writes are linearizable.
 public final class EmbeddedStore: KeyValueStore, StoreBackend {
@@ -149,16 +149,16 @@ public final class EmbeddedStore: KeyValueStore, StoreBackend {
         return running
     }
 
-    func store() throws(EmbeddedStoreError) -> any Store { try current().store }
+    package func store() throws(EmbeddedStoreError) -> any Store { try current().store }
 
-    func readLocally(_ request: RangeRequest) async throws -> RangeResponse {
+    package func readLocally(_ request: RangeRequest) async throws -> RangeResponse {
         let replica: Replica = try current().replica
         return try await answer { done in
             replica.readCopy { copy in done(copy.flatMap { $0.range(request) }) }
         }
     }
 
-    func requireHope() throws(EmbeddedStoreError) {
+    package func requireHope() throws(EmbeddedStoreError) {
         try Self.requireNoForeignMajority(try current().replica)
     }
 

@@ -34,13 +34,20 @@ public struct Entry: Sendable, Hashable {
         createRevision = stored.createRevision
         lease = stored.lease == 0 ? nil : Lease(id: stored.lease)
     }
+
+    /// Without the version, which an entry does not have.
+    var stored: KeyValue {
+        KeyValue(
+            key: keyBytes, value: value, createRevision: createRevision, modRevision: revision,
+            version: 0, lease: lease?.id ?? 0)
+    }
 }
 
 /// A set of keys, ordered by their bytes. A string literal is a single key.
 public struct Keys: Sendable, ExpressibleByStringInterpolation {
     let range: KeyRange
 
-    fileprivate init(_ range: KeyRange) { self.range = range }
+    init(_ range: KeyRange) { self.range = range }
 
     public init(stringLiteral key: String) { self = .key(key) }
 

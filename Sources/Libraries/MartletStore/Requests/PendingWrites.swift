@@ -8,7 +8,11 @@ struct PendingWrites: Sendable {
     /// What `changes` has within these ranges came after their deletion.
     private var deletedRanges: [KeyRange] = []
 
-    mutating func put(_ written: KeyValue) { changes.updateValue(written, forKey: written.key) }
+    mutating func put(_ key: Bytes, _ value: Bytes, lease: Lease?) {
+        changes[key] = KeyValue(
+            key: key, value: value, createRevision: 0, modRevision: 0, version: 0,
+            lease: lease?.id ?? 0)
+    }
 
     mutating func delete(_ range: KeyRange) {
         if range.end == .single {
@@ -30,16 +34,21 @@ struct PendingWrites: Sendable {
         return changes.values.compactMap { $0 }.filter { range.contains($0.key) }
     }
 
+    /// The writes of single keys, in the order of the keys.
+    var mutations: [CommitRequest.Mutation] {
+        changes.sorted { isOrderedBefore($0.key, $1.key) }.map { key, change in
+            change.map { .put(key: key, value: $0.value, lease: $0.lease) } ?? .delete(key: key)
+        }
+    }
+
     /// The store refuses a put within a deleted range, so each range is cut around its puts.
     var operations: [Operation] {
-        let sorted = changes.sorted { $0.key.lexicographicallyPrecedes($1.key) }
-        let putKeys: [Bytes] = sorted.filter { $0.value != nil }.map(\.key)
+        let single: [CommitRequest.Mutation] = mutations
+        let putKeys: [Bytes] = single.compactMap {
+            if case .put(let key, _, _) = $0 { key } else { nil }
+        }
         let parts: [KeyRange] = deletedRanges.flatMap { Self.parts(of: $0, around: putKeys) }
-        return parts.map { .deleteRange(DeleteRangeRequest($0)) }
-            + sorted.map { key, change in
-                guard let change else { return .deleteRange(DeleteRangeRequest(.key(key))) }
-                return .put(PutRequest(key: key, value: change.value, lease: change.lease))
-            }
+        return parts.map { .deleteRange(DeleteRangeRequest($0)) } + single.map(Operation.init)
     }
 
     private static func parts(of range: KeyRange, around sortedKeys: [Bytes]) -> [KeyRange] {
@@ -49,5 +58,15 @@ struct PendingWrites: Sendable {
             rest.start = key + [0]
         }
         return (parts + [rest]).filter { !$0.isEmpty }
+    }
+}
+
+extension Operation {
+    init(_ mutation: CommitRequest.Mutation) {
+        switch mutation {
+        case .put(let key, let value, let lease):
+            self = .put(PutRequest(key: key, value: value, lease: lease))
+        case .delete(let key): self = .deleteRange(DeleteRangeRequest(.key(key)))
+        }
     }
 }

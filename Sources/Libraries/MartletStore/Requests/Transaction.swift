@@ -5,9 +5,7 @@ import Store
 public struct Transaction: Sendable {
     private let store: StoreHandle
     private var revision: Int64?
-    /// What must be unchanged at the commit.
-    private(set) var conditions: [Compare] = []
-    private var knownConditions: Set<Compare> = []
+    private(set) var reads: ReadSet = ReadSet()
     private(set) var writes: PendingWrites = PendingWrites()
 
     init(_ store: StoreHandle) {
@@ -51,31 +49,15 @@ public struct Transaction: Sendable {
             let last: [UInt8] = found[limit - 1].keyBytes
             if reversed { covered.start = last } else { covered.end = .before(last + [0]) }
         }
-        require(unchanged: covered, with: stored.filter { covered.contains($0.keyBytes) })
+        let seen: [Entry] = stored.filter { covered.contains($0.keyBytes) }
+        reads.add(covered, with: seen, at: revision ?? 0)
         return found
-    }
-
-    /// A comparison of a range sees only the keys that exist, so deletions need one each.
-    private mutating func require(unchanged range: KeyRange, with entries: [Entry]) {
-        guard let revision else { return }
-        var needed: [Compare] = entries.map {
-            Compare(.key($0.keyBytes), .equal, .modRevision($0.revision))
-        }
-        if range.end != .single || entries.isEmpty {
-            needed.append(Compare(range, .less, .modRevision(revision + 1)))
-        }
-        for compare in needed where knownConditions.insert(compare).inserted {
-            conditions.append(compare)
-        }
     }
 
     public mutating func put(
         _ key: some KeyConvertible, _ value: some Sequence<UInt8>, lease: Lease? = nil
     ) {
-        let written = KeyValue(
-            key: key.keyBytes, value: Array(value), createRevision: 0, modRevision: 0, version: 0,
-            lease: lease?.id ?? 0)
-        writes.put(written)
+        writes.put(key.keyBytes, Array(value), lease: lease)
     }
 
     public mutating func put(
@@ -112,8 +94,8 @@ extension KeyValueStore {
         }
         for attempt in 0..<attempts {
             if attempt > 0 {
-                let longest: Int = 200 << min(attempt, 9)
-                try await Task.sleep(for: .microseconds(Int.random(in: 0...longest)))
+                let longest: UInt64 = 200 << min(attempt, 9)
+                try await clock.sleep(for: .microseconds(random.next() % longest))
             }
             var work = Transaction(handle)
             let value: Value
@@ -123,7 +105,7 @@ extension KeyValueStore {
                 continue
             }
             let request = TransactionRequest(
-                compares: work.conditions, success: work.writes.operations)
+                compares: work.reads.compares, success: work.writes.operations)
             if request.success.isEmpty { return value }
             if try await handle.write(request).succeeded { return value }
         }

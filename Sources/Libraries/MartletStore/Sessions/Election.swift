@@ -23,7 +23,9 @@ public struct Leaders: AsyncSequence, Sendable {
                 case .changes(let revision):
                     for change in revision.changes { claims[change.keyBytes] = change.current }
                 }
-                let leader: Entry? = claims.values.min { $0.createRevision < $1.createRevision }
+                let leader: Entry? = claims.values.min {
+                    ($0.createRevision, $0.key) < ($1.createRevision, $1.key)
+                }
                 guard shown != .some(leader) else { continue }
                 shown = .some(leader)
                 return shown

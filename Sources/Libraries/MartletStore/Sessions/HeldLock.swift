@@ -37,14 +37,14 @@ struct LockQueue: Sendable {
     /// Joins the queue, and returns once all older claims are gone.
     func acquire(_ lease: Lease, value: Bytes, waits: Bool) async throws -> HeldLock {
         let key: Bytes = prefix + String(lease.id, radix: 16).utf8
-        let created: Int64 = try await untilAvailable { () throws(EmbeddedStoreError) in
+        let created: Int64 = try await store.untilAvailable { () throws(EmbeddedStoreError) in
             try await enter(key, value, lease)
         }
         while let older = try await newestClaim(before: created) {
             guard waits else { throw EmbeddedStoreError(.locked, "another process has the lock") }
             try await waitForChange(of: older.key, after: older.seenAt)
         }
-        let own: Entry? = try await untilAvailable { () throws(EmbeddedStoreError) in
+        let own: Entry? = try await store.untilAvailable { () throws(EmbeddedStoreError) in
             try await store.get(key)
         }
         guard own?.createRevision == created else { throw EmbeddedStoreError.lockLost }
@@ -89,7 +89,8 @@ struct LockQueue: Sendable {
     private func newestClaim(before created: Int64) async throws -> (key: Bytes, seenAt: Int64)? {
         var request: RangeRequest = claims(.descending)
         request.maxCreateRevision = created - 1
-        let response: RangeResponse = try await untilAvailable { () throws(EmbeddedStoreError) in
+        let response: RangeResponse = try await store.untilAvailable {
+            () throws(EmbeddedStoreError) in
             try await store.read(request)
         }
         return response.keyValues.first.map { ($0.key, response.revision) }
@@ -135,7 +136,7 @@ extension KeyValueStore {
         // has timed out and is still on its way.
         try await session(seconds: seconds, ifLost: .lockLost) { lease in
             let lock: HeldLock = try await queue.acquire(lease, value: value, waits: waits)
-            return try await run(
+            return try await queue.store.race(
                 { try await body(lock) }, whileHolding: { try await queue.waitForLoss(of: lock) },
                 else: .lockLost
             ).get()

@@ -18,12 +18,12 @@ extension KeyValueStore {
         guard seconds > 0 else {
             throw EmbeddedStoreError(.invalidArgument, "a session lasts at least one second")
         }
-        let (store, sent): (StoreHandle, ContinuousClock.Instant) = (handle, .now)
+        let (store, sent): (StoreHandle, StoreClock.Instant) = (handle, clock.now)
         let granted: LeaseStatus = try await store.perform {
             try await $0.leaseGrant(id: 0, ttlSeconds: Int64(seconds))
         }
         let (lease, ttl) = (Lease(id: granted.id), Duration.seconds(granted.grantedTTLSeconds))
-        let result: Result<Value, any Error> = await run(
+        let result: Result<Value, any Error> = await store.race(
             { try await body(lease) },
             whileHolding: { try await store.keepAlive(lease, ttl: ttl, since: sent) }, else: lost)
         // If this fails, the lease expires by itself.
@@ -36,42 +36,46 @@ extension StoreHandle {
     /// Returns once the lease has ended or may have: its time counts from when the last
     /// acknowledged renewal was sent.
     fileprivate func keepAlive(
-        _ lease: Lease, ttl: Duration, since start: ContinuousClock.Instant
+        _ lease: Lease, ttl: Duration, since start: StoreClock.Instant
     ) async throws {
-        var renewed: ContinuousClock.Instant = start
+        var renewed: StoreClock.Instant = start
         while true {
-            try await Task.sleep(until: renewed + ttl / 3)
-            let sent: ContinuousClock.Instant = .now
-            guard sent < renewed + ttl else { return }
+            try await clock.sleep(until: renewed.advanced(by: ttl / 3))
+            let sent: StoreClock.Instant = clock.now
+            let left: Duration = ttl - renewed.duration(to: sent)
+            guard left > .zero else { return }
             do throws(EmbeddedStoreError) {
-                try await withTimeout(min(ttl / 3, renewed + ttl - sent)).renew(lease)
+                try await withTimeout(min(ttl / 3, left)).renew(lease)
                 renewed = sent
             } catch {
                 if error.code == .leaseNotFound { return }
                 guard error.code == .unavailable else { throw error }
-                await pauseBeforeRetry()
+                await backend.pauseBeforeRetry()
             }
         }
     }
-}
 
-/// Runs `body` for as long as `hold` runs. If that returns first, `body` is cancelled and awaited,
-/// and the result is `lost` whatever `body` returns, because it may have stopped halfway.
-func run<Value: Sendable>(
-    _ body: @escaping @Sendable () async throws -> Value,
-    whileHolding hold: @escaping @Sendable () async throws -> Void, else lost: EmbeddedStoreError
-) async -> Result<Value, any Error> {
-    await withTaskGroup(of: Result<Value, any Error>.self) { tasks in
-        tasks.addTask {
-            do { return .success(try await body()) } catch { return .failure(error) }
+    /// Runs `body` for as long as `hold` runs. If that returns first, `body` is cancelled and awaited,
+    /// and the result is `lost` whatever `body` returns, because it may have stopped halfway.
+    func race<Value: Sendable>(
+        _ body: @escaping @Sendable () async throws -> Value,
+        whileHolding hold: @escaping @Sendable () async throws -> Void,
+        else lost: EmbeddedStoreError
+    ) async -> Result<Value, any Error> {
+        await withTaskGroup(of: Result<Value, any Error>.self) { tasks in
+            tasks.addTask {
+                do { return .success(try await body()) } catch { return .failure(error) }
+            }
+            // The hold outlasts a cancellation by the caller, so that `body` can still clean up.
+            let holding: Task<Void, any Error> = Task(executorPreference: backend.executor) {
+                try await hold()
+            }
+            tasks.addTask { await holding.result.flatMap { .failure(lost) } }
+            defer {
+                tasks.cancelAll()
+                holding.cancel()
+            }
+            return await tasks.next() ?? .failure(lost)
         }
-        // The hold outlasts a cancellation by the caller, so that `body` can still clean up.
-        let holding: Task<Void, any Error> = Task { try await hold() }
-        tasks.addTask { await holding.result.flatMap { .failure(lost) } }
-        defer {
-            tasks.cancelAll()
-            holding.cancel()
-        }
-        return await tasks.next() ?? .failure(lost)
     }
 }

@@ -1,3 +1,4 @@
+import Basics
 import Store
 
 /// The state of some keys, and then their changes. It is all that a cache of those keys needs.
@@ -12,7 +13,9 @@ public struct ListAndWatch: AsyncSequence, Sendable {
     }
 
     let store: StoreHandle
-    let keys: Keys
+    /// They may overlap. One watch covers all that lies between them, so that their changes come in
+    /// the order of the revisions.
+    let ranges: [KeyRange]
 
     public func makeAsyncIterator() -> Iterator { Iterator(self) }
 
@@ -27,28 +30,46 @@ public struct ListAndWatch: AsyncSequence, Sendable {
             while !Task.isCancelled {
                 do throws(EmbeddedStoreError) {
                     guard let revisions else { return try await list() }
-                    return try await revisions.next().map { .changes($0) }
+                    guard let revision: Revision = try await revisions.next() else { break }
+                    let own: [Revision.Change] = revision.changes.filter { change in
+                        source.ranges.contains { $0.contains(change.keyBytes) }
+                    }
+                    if !own.isEmpty {
+                        return .changes(Revision(number: revision.number, changes: own))
+                    }
                 } catch {
                     guard [.compacted, .unavailable].contains(error.code) else { throw error }
                     revisions = nil
-                    await pauseBeforeRetry()
+                    await source.store.backend.pauseBeforeRetry()
                 }
             }
             return nil
         }
 
         private func list() async throws(EmbeddedStoreError) -> Element {
-            var (entries, revision): ([Entry], Int64) = ([], 0)
-            var pages = RangePages(RangeRequest(source.keys.range))
-            while let request: RangeRequest = pages.request {
-                let page: RangeResponse = try await source.store.read(request)
-                if revision == 0 { revision = page.revision }
-                entries += page.keyValues.map(Entry.init)
-                pages.advance(past: page)
+            var (found, revision): ([KeyValue], Int64) = ([], 0)
+            var span: KeyRange?
+            for var range in source.ranges.sorted(by: { isOrderedBefore($0.start, $1.start) }) {
+                if let covered: KeyRange = span {
+                    guard let bound: Bytes = covered.bound else { break }
+                    guard range.bound.map({ isOrderedBefore(bound, $0) }) ?? true else { continue }
+                    if isOrderedBefore(range.start, bound) { range.start = bound }
+                    span?.end = range.bound.map { .before($0) } ?? .unbounded
+                } else {
+                    span = range
+                }
+                var pages = RangePages(RangeRequest(range, revision: revision))
+                while let request: RangeRequest = pages.request {
+                    let page: RangeResponse = try await source.store.read(request)
+                    if revision == 0 { revision = page.revision }
+                    found += page.keyValues
+                    pages.advance(past: page)
+                }
             }
-            revisions = try source.store.watch(source.keys, after: revision).revisions
+            guard let span else { throw EmbeddedStoreError(.invalidArgument, "no key is watched") }
+            revisions = try source.store.watch(Keys(span), after: revision).revisions
                 .makeAsyncIterator()
-            return .list(entries, revision: revision)
+            return .list(found.map(Entry.init), revision: revision)
         }
     }
 }
@@ -56,6 +77,6 @@ public struct ListAndWatch: AsyncSequence, Sendable {
 extension KeyValueStore {
     /// Lists the keys and then follows them, also across a compaction.
     public func listAndWatch(_ keys: Keys) -> ListAndWatch {
-        ListAndWatch(store: handle, keys: keys)
+        ListAndWatch(store: handle, ranges: [keys.range])
     }
 }

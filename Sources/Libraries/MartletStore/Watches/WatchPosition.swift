@@ -52,7 +52,7 @@ final class WatchPosition {
             // A replica ends its watches when it loses its quorum or installs a snapshot.
             let failure = EmbeddedStoreError(error)
             guard failure.code == .unavailable || Task.isCancelled else { throw failure }
-            await pauseBeforeRetry()
+            await backend.pauseBeforeRetry()
         }
     }
 }

@@ -344,6 +344,12 @@ package struct ServerProcess {
         await withTaskGroup(of: Void.self) { tasks in
             if let plane {
                 tasks.addTask { await plane.runPlugins(group, isOnEtcd: false, until: stop) }
+            } else {
+                let plugins = PluginSupervisor(
+                    hostFiles: hostFiles, replica: replica.number, store: store, isOnEtcd: false,
+                    group: group, kubernetes: kubernetes, log: log, api: nil,
+                    servesKubernetes: false)
+                tasks.addTask { await stop.run(grace: PluginSupervisor.grace, plugins.run) }
             }
             tasks.addTask { await stop.run(retention.run) }
             if let compaction: AutoCompaction = options.compaction {

@@ -1,7 +1,7 @@
 import Glibc
 import Host
 import HostFiles
-import MartletPlugin
+import PluginCore
 
 /// The Unix socket on which a server offers its store to its plugin process.
 ///
@@ -23,7 +23,7 @@ struct PluginSocket: Sendable {
     }
 
     /// Goes through the descriptor, because a socket's path is limited to 107 bytes.
-    var listenPath: String { "/proc/self/fd/\(descriptor)\(ServerLink.socketName)" }
+    var listenPath: String { "/proc/self/fd/\(descriptor)\(PluginLink.socketName)" }
 
     func remove() {
         close(descriptor)

@@ -12,6 +12,7 @@ import Kinds
 import Logging
 import NIOCore
 import Objects
+import PluginCore
 import Reconciling
 import Store
 import Supervisor
@@ -33,6 +34,8 @@ struct PluginSupervisor: Sendable {
     let kubernetes: KubernetesOptions
     let log: Logger
     let api: APIServer?
+    /// False for a store without Kubernetes, which runs only the programs of `--plugin`.
+    var servesKubernetes: Bool = true
     /// The index of a `--plugin` program to run instead. Such a child always runs.
     var userPlugin: Int?
     let watchdog: PluginWatchdog = PluginWatchdog()
@@ -47,7 +50,7 @@ struct PluginSupervisor: Sendable {
                 supervisor.userPlugin = index
                 tasks.addTask { [supervisor] in await supervisor.keepChildRunning() }
             }
-            await keepChildRunning()
+            if servesKubernetes { await keepChildRunning() }
         }
     }
 
@@ -129,7 +132,10 @@ struct PluginSupervisor: Sendable {
         do {
             if let userProgram {
                 arguments = [userProgram, "--socket-folder", socket.folder, "--crash-dir", folder]
-                arguments += ["--service-cidr", try hostFiles.network.serviceCIDR]
+                arguments +=
+                    servesKubernetes
+                    ? ["--service-cidr", try hostFiles.network.serviceCIDR]
+                    : [PluginLink.storeOnlyFlag]
             } else {
                 var specification = HostSpecification(directory: directory)
                 specification.kubernetes = kubernetes

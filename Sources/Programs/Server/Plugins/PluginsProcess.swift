@@ -10,6 +10,7 @@ import IngressRoutes
 import Kinds
 import Logging
 import MartletPlugin
+import PluginCore
 import Reconciling
 import Scheduler
 import Store
@@ -50,7 +51,7 @@ package struct PluginsProcess: Sendable {
         try? Files.write(Bytes("martlet".utf8), to: "/proc/self/comm")
         // When memory runs out, the kernel should end this process rather than the store.
         try? Files.write(Bytes("500".utf8), to: "/proc/self/oom_score_adj")
-        let server = try ServerLink(socketFolder: socketFolder, isOnEtcd: isOnEtcd)
+        let server = ServerLink(try PluginLink(socketFolder: socketFolder, isOnEtcd: isOnEtcd))
         let leading: Locked<Int> = Locked(0)
         var environment: PluginEnvironment = try server.environment(
             namesOnly: [.event],

@@ -34,13 +34,13 @@ private func directory(last: [GivenFlag]? = nil) -> StoredHost {
 
 struct IdleSettingTests {
     @Test(arguments: [
-        "start store-only plugin=/p", "up store-only nodes=2", "up store-only runtime=process",
+        "network plugin=/p", "up store-only nodes=2", "up store-only runtime=process",
         "up store-only secrets-encryption", "up store-only service-cidr=10.1.0.0/16",
         "up store-only kubelet-arg=max-pods=1", "up store-only volume-trash-retention=1h",
         "up runtime=simulated ingress-port=81", "up runtime=simulated offline-start=all",
         "up store-endpoints=http://a:1 archive", "up store-endpoints=http://a:1 read-leases",
         "up store-compaction-interval=1m", "up snapshot-dir=/d", "up audit-log-maxsize=1",
-        "server plugin=/p", "server anonymous-auth=false", "server replica=1 ingress-port=81",
+        "server anonymous-auth=false", "server replica=1 ingress-port=81",
         "server store-endpoints=http://a:1 service-cidr=10.1.0.0/16",
         "agent server=a audit-log-path=/f", "agent server=a plugin=/p",
         "agent node=n dns-upstream=192.0.2.1", "network proxy-mode=iptables",
@@ -56,6 +56,7 @@ struct IdleSettingTests {
     @Test(arguments: [
         "up store-only nodes=0 history-retention=1h archive snapshot-dir=/d backup-every=1h",
         "up runtime=simulated plugin=/p volume-trash-retention=1h", "server witness read-leases",
+        "start store-only plugin=/p", "server plugin=/p",
         "server server=a store-compaction-interval=1m", "server history-retention=1h archive",
         "server cluster-init plugin=/p kubelet-arg=max-pods=1 ingress-port=81 proxy-mode=ipvs",
         "agent server=a history-retention=1h ingress-port=81", "network ingress-port=81",

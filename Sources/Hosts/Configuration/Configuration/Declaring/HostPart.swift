@@ -13,6 +13,8 @@ package enum HostPart: Sendable {
     case supervisor
     /// The API server and its plugins, a node agent, and the network process.
     case controlPlane, node, network
+    /// The programs of `--plugin`, which any server runs.
+    case plugins
     case auditLog, dashboard, scheduler, proxy, ingress
 
     /// What a store without Kubernetes lacks.

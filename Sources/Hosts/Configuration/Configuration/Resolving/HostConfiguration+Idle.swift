@@ -92,16 +92,20 @@ extension HostConfiguration {
             }
             if specification.options.isWitness || (try? stored.joined)?.isWitness == true {
                 // A witness may share the servers' flags, and needs them if it is recovered as one.
-                let parts: Set<HostPart> = HostPart.ofKubernetes.union([.server, .retention])
+                let parts: Set<HostPart> = HostPart.ofKubernetes.union([
+                    .server, .plugins, .retention,
+                ])
                 lacks.append(Lack(parts: parts, reason: "this is a witness", isTolerated: true))
             }
             return lacks
         case .agent:
-            let agent = Lack(parts: [.controlPlane], reason: "it is a flag of servers")
+            let agent = Lack(parts: [.controlPlane, .plugins], reason: "it is a flag of servers")
             return facts.runsJoinedHost
                 ? [agent] : [agent, alone("a node's agent", lacking: [.network])]
         case .network:
-            return [alone("the network process", lacking: [.controlPlane, .node, .retention])]
+            return [
+                alone("the network process", lacking: [.controlPlane, .plugins, .node, .retention])
+            ]
         }
     }
 

@@ -41,8 +41,8 @@ extension HostSetting {
         ).byDefault("text"),
         HostSetting(
             "plugin", \.kubernetes.pluginPaths, .paths,
-            "Program built with MartletPlugin; repeatable."
-        ).of(.sharedForServers).needs(.controlPlane),
+            "Program built with MartletPlugin or MartletStore; repeatable."
+        ).of(.sharedForServers).needs(.plugins),
         HostSetting(
             "kubelet-arg", \.kubernetes.kubeletArguments, .texts.named("name=value"),
             "A node setting, named as the kubelet's flag, such as max-pods=200. Repeatable."

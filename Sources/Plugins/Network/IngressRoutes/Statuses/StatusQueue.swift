@@ -1,4 +1,5 @@
 package import Basics
+import PluginCore
 package import Reconciling
 
 /// The objects whose status is due. Namespaces take turns. Pure.
@@ -6,8 +7,8 @@ package struct StatusQueue: Sendable {
     /// For one object. Hosts whose views differ must not keep the store busy.
     private static let writesPerSecondMax: Int = 4
 
-    private var turns: Reconciling.WorkQueue<String> = Reconciling.WorkQueue()
-    private var keys: [String: Reconciling.WorkQueue<ObjectReference>] = [:]
+    private var turns: PluginCore.WorkQueue<String> = PluginCore.WorkQueue()
+    private var keys: [String: PluginCore.WorkQueue<ObjectReference>] = [:]
     /// In the present second.
     private var writes: [ObjectReference: Int] = [:]
     /// Until that second ends.
@@ -20,7 +21,7 @@ package struct StatusQueue: Sendable {
     package var nextTime: MonotonicTime? { held.isEmpty ? nil : secondEnd }
 
     package mutating func add(_ key: ObjectReference) {
-        keys[key.namespace, default: Reconciling.WorkQueue()].add(key)
+        keys[key.namespace, default: PluginCore.WorkQueue()].add(key)
         turns.add(key.namespace)
     }
 

@@ -1,5 +1,5 @@
 import Basics
-import Reconciling
+import PluginCore
 import Testing
 
 struct WorkQueueTests {

@@ -1,0 +1,39 @@
+import Simulator
+
+extension StoreSimulation {
+    /// The runs that are spent on looking for one fault that is enough.
+    private static let loneFaultRunsMax: Int = 300
+
+    /// Settings with fewer faults and less time under which the simulation still fails.
+    ///
+    /// Whatever is left out changes all later draws, so a rare failure keeps faults that it does not
+    /// need. Each of those is then tried alone, on other seeds.
+    func shrunk(among others: ClosedRange<UInt64>, fails: (Self) -> Bool) -> Self {
+        var calm: Self = self
+        calm.faults = []
+        let smaller: Self = (fails(calm) ? calm : self).withoutNeedlessFaults(fails)
+        guard smaller.faults.count > 1 else { return smaller }
+        for seed in others.prefix(Self.loneFaultRunsMax / smaller.faults.count) {
+            for fault in smaller.faults {
+                var lone: Self = self
+                (lone.seeds, lone.faults) = (seed...seed, [fault])
+                if fails(lone) { return lone.withoutNeedlessFaults(fails) }
+            }
+        }
+        return smaller
+    }
+
+    private func withoutNeedlessFaults(_ fails: (Self) -> Bool) -> Self {
+        var smallest: Self = self
+        var shrinker = Shrinker(steps: faultMilliseconds, without: [], names: faults.reversed())
+        shrinker.run { milliseconds, without in
+            var smaller: Self = self
+            smaller.faultTime = .milliseconds(milliseconds)
+            smaller.faults.removeAll(where: without.contains)
+            guard fails(smaller) else { return false }
+            smallest = smaller
+            return true
+        }
+        return smallest
+    }
+}
