@@ -118,6 +118,7 @@ nav:
           - runbooks/run-on-etcd.md
       - Swift:
           - reference/libraries.md
+          - tutorials/job-queue.md
           - tutorials/plugin.md
       - Releases and results:
           - changelog.md

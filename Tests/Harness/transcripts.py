@@ -20,7 +20,7 @@ CLUSTERS: str = ".local/share/martlet/clusters"
 OMITTED: str = "…"
 BLOCK: str = r"(?m)((?:^<!-- .* -->\n)*)^ *```(.*)\n((?:.*\n)*?) *```$"
 # The host, the command with its continued lines or its here-document, and then its output.
-STEP: str = r"(\w*)\$ (.*<<END\n(?:.*\n)*?END|(?:.*\\\n)*.*)\n((?:(?!\w*\$ ).*\n)*)"
+STEP: str = r"(\w*)\$ (.*<<'?END'?\n(?:.*\n)*?END|(?:.*\\\n)*.*)\n((?:(?!\w*\$ ).*\n)*)"
 
 
 def normal_lines(text: str) -> list[str]:

@@ -6,7 +6,7 @@ import shutil
 import sys
 import unittest
 
-import plugin_build
+import swift_stand_in
 import yaml
 from cluster import ROOT, run
 from hosts import SWITCH, Lan
@@ -131,10 +131,20 @@ class TutorialTests(unittest.TestCase):
         names = "s1", "s2", "s3", "spare"
         self.follow("hosts.md", **{name: log_in(self, lan.add(name)) for name in names})
 
-    @unittest.skipUnless(plugin_build.DESCRIPTION.exists(), "the programs are not in their build")
+    def follow_with_swift(self, name):
+        if not swift_stand_in.DESCRIPTION.exists():
+            self.skipTest("the programs are not in their build")
+        self.terminal.provide("swift", f'"{sys.executable}" "{swift_stand_in.__file__}" "$@"')
+        self.follow(name)
+
     def test_plugin(self):
-        self.terminal.provide("swift", f'"{sys.executable}" "{plugin_build.__file__}" "$@"')
-        self.follow("plugin.md")
+        self.follow_with_swift("plugin.md")
+
+    def test_job_queue(self):
+        self.follow_with_swift("job-queue.md")
+        for name in "Sources/JobQueue/JobQueue.swift", "Tests/JobQueueTests/JobQueueTests.swift":
+            self.assertEqual((self.terminal.home / "job-queue" / name).read_text(),
+                             (ROOT / "examples/job-queue" / name).read_text())
 
     def test_helm(self):
         require_containerd()
