@@ -189,6 +189,8 @@ let modules: [Target] = [
     module("Storage/LocalStore", "Replica"),
     // The files that a store is recovered from.
     module("Storage/Backup", "Documents KeyspaceInspection"),
+    // Loads and undoes many plain keys, in guarded batches.
+    module("Storage/PlainKeys", "Documents Store"),
     // The format of etcd's database file.
     module("Etcd/Bolt", "Basics"),
     // The services of etcd over a `Store`.
@@ -411,7 +413,8 @@ let modules: [Target] = [
     module("Hosts/Configuration/SettingsSync", "Destinations Joining Logging"),
     // Shows what the files of a store hold: `martlet dump`.
     module(
-        "Programs/Inspection", "BackupFiles Encryption EtcdAPI Migration Rewinding ArgumentParser"),
+        "Programs/Inspection",
+        "BackupFiles Encryption EtcdAPI Migration PlainKeys Rewinding ArgumentParser"),
     // Applies the folder of `--manifests`.
     module("Hosts/Supervisor/ManifestFolder", "Credentials History Logging"),
     // Measures the health of hosts and members.
@@ -517,6 +520,7 @@ let unitTests: [Target] = [
     tests("ObjectCache", "Reconciling TestSupport"),
     tests("Objects", "Kinds"),
     tests("PKI", "PKI"),
+    tests("PlainKeys", "PlainKeys TestSupport"),
     tests("RE2", "RE2"),
     tests("Raft", "Raft"),
     tests("Reconciling", "Reconciling"),

@@ -4,6 +4,7 @@ import Documents
 import HostFiles
 import Keyspace
 import KeyspaceInspection
+import PlainKeys
 
 /// `hash`: one number for the state at a revision; equal on replicas that agree.
 struct HashReport {
@@ -37,21 +38,13 @@ struct ExportReport {
         _ = try source.values(range, revision: revision) { keyValue in
             shown += 1
             guard shown <= limit else { return }
-            var json: JSON = [
-                "key": .string(Base64.encode(keyValue.key)),
-                "create_revision": .integer(keyValue.createRevision),
-                "mod_revision": .integer(keyValue.modRevision),
-                "version": .integer(keyValue.version),
-            ]
-            if keyValue.lease != 0 { json["lease"] = .integer(keyValue.lease) }
-            if source.mayBeStale(keyValue.key, revision: revision) {
-                json["may_be_stale"] = .bool(true)
-            }
-            if values.hides(keyValue.value, at: keyValue.key) {
+            let isHidden: Bool = values.hides(keyValue.value, at: keyValue.key)
+            var json: JSON = KeyRecord.json(
+                keyValue, withValue: !isHidden,
+                mayBeStale: source.mayBeStale(keyValue.key, revision: revision))
+            if isHidden {
                 hidden += 1
                 json["hidden"] = .bool(true)
-            } else {
-                json["value"] = .string(Base64.encode(keyValue.value))
             }
             output.write(json.bytes())
         }
