@@ -30,6 +30,8 @@ public enum AdminService {
     public static let surveyPath: String = "/martlet.Admin/Survey"
     /// Answers why the member is out of service, or nothing. As `/readyz`, it needs no user.
     public static let problemPath: String = "/martlet.Admin/Problem"
+    /// Answers when the member saw which revision, as JSON, to whoever may list the members.
+    public static let revisionTimesPath: String = "/martlet.Admin/RevisionTimes"
     /// Metadata with which etcd's Snapshot call is refused if no quorum confirms the state.
     public static let needsQuorumHeader: String = "martlet-needs-quorum"
     public static let changeMembersPath = "/martlet.Admin/ChangeMembers"
@@ -62,6 +64,16 @@ public enum AdminService {
                 let id = UInt64(text, radix: 16)
             else { return reply(GRPCStatus(.invalidArgument, "not a member id")) }
             admin.transferLeadership(to: id) { answer(reply, $0) }
+        }
+    }
+
+    static func register(
+        on router: inout GRPCRouter, revisionTimes: @escaping @Sendable () -> Bytes,
+        _ access: AccessControl
+    ) {
+        router.unary(empty: revisionTimesPath) { context, reply in
+            if let error = access.refusalOfAnybody(context) { return reply(GRPCStatus(error)) }
+            reply(revisionTimes())
         }
     }
 

@@ -60,11 +60,12 @@ public enum EtcdAPI {
     ///   - progressMilliseconds: How often quiet watchers that asked for it are told how far they
     ///     are.
     ///   - metrics: What `/metrics` shows beside the port's own counts.
+    ///   - revisionTimes: Gives the member's record of when it saw which revision.
     public static func handler(
         store: any Store, admin: (any StoreAdmin)? = nil, auth: (any StoreAuth)? = nil,
         authOptions: EtcdAuthOptions = EtcdAuthOptions(), limits: RequestLimits = RequestLimits(),
         electionMilliseconds: UInt64 = 300, progressMilliseconds: UInt64 = progressNotify,
-        metrics: [any MetricSource] = []
+        metrics: [any MetricSource] = [], revisionTimes: (@Sendable () -> Bytes)? = nil
     ) -> EtcdPort {
         let counts = EtcdPortMetrics()
         let gate = LeaderGate(store, electionMilliseconds: electionMilliseconds)
@@ -78,6 +79,9 @@ public enum EtcdAPI {
             MemberService(store: store, access: access, admin: admin).register(on: &router)
             DatabaseService(headers: headers, access: access, admin: admin).register(on: &router)
             HashService(headers: headers, access: access, admin: admin).register(on: &router)
+        }
+        if let revisionTimes {
+            AdminService.register(on: &router, revisionTimes: revisionTimes, access)
         }
         if let auth {
             AuthService(auth: auth, access: access, headers: headers).register(on: &router)

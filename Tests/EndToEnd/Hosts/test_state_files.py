@@ -30,7 +30,8 @@ NEEDED = (
     "pki/ca.crt", "pki/ca.key", "pki/peer-ca.crt", "pki/peer-ca.key", "pki/api-ca.crt",
     "pki/api-ca.key", "pki/service-account.key", "pki/secrets.keys", "pki/front-proxy-ca.pem")
 REMADE = ("kubeconfig", "pki/client.key", "pki/node-1.crt", "pki/network.crt",
-          "pki/replica-1/api.key", "replica-1/retention.json", "node-1/agent.lock")
+          "pki/replica-1/api.key", "replica-1/retention.json", "replica-1/revision-times.json",
+          "node-1/agent.lock")
 
 
 class StateFiles(unittest.TestCase):

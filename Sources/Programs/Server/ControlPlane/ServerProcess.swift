@@ -56,7 +56,9 @@ package struct ServerProcess {
             hostFiles, replicaName: replica.name, snapshots: snapshots,
             replica: running, store: store, log: log, link: link
         ) { settings?.backups }
-        let storePorts = try await startStorePorts(store, running, admin, backups, early, group)
+        let times = await RevisionTimesService(directory: replicaPath)
+        let storePorts = try await startStorePorts(
+            store, running, admin, backups, times, early, group)
         for port in storePorts {
             let place: String = port.port == 0 ? "a Unix socket" : "port \(port.port)"
             log.info("\(replica.name) serves etcd clients on \(place)")
@@ -93,7 +95,11 @@ package struct ServerProcess {
             defer { hung.stop() }
             async let _: Void = link == nil ? () : ProcessProgress.count(loops)
             async let _: Void = servesAPI ? AbandonedMoves.end(in: store, directory, log: log) : ()
+            async let recording: Void = stop.run {
+                await times.run { running.reporter.problem == nil ? store.newestRevision : nil }
+            }
             await runPlugins(plane, store, running, backups, group, until: stop)
+            await recording
         }
         log.info("\(replica.name) stops")
         await apiPort?.stop()
@@ -120,7 +126,7 @@ package struct ServerProcess {
         var ports: [HTTPServer] = []
         if !options.metricsPorts.isEmpty {
             let admin = ReplicaAdmin(running, folder: replicaPath + "/snapshots")
-            ports = try await startStorePorts(store, running, admin, nil, early, group)
+            ports = try await startStorePorts(store, running, admin, nil, nil, early, group)
         }
         watchDirectory(stop)
         let host = WitnessHost(hostFiles: hostFiles, link: link)
@@ -229,12 +235,15 @@ package struct ServerProcess {
 
     private func startStorePorts(
         _ store: LocalStore, _ running: Replica, _ admin: ReplicaAdmin,
-        _ backups: BackupService?, _ early: [EarlyPort], _ group: any EventLoopGroup
+        _ backups: BackupService?, _ times: RevisionTimesService?, _ early: [EarlyPort],
+        _ group: any EventLoopGroup
     ) async throws -> [HTTPServer] {
         var auth: EtcdAuthOptions = options.auth
         if options.clientPorts == nil, layout.holdsAllReplicas {
             auth.ownerName = OwnerCertificate.name
         }
+        var revisionTimes: (@Sendable () -> Bytes)?
+        if let times { revisionTimes = { times.document } }
         let handler = EtcdAPI.handler(
             store: store, admin: admin,
             auth: LocalAuth(running), authOptions: auth, limits: options.requests,
@@ -246,7 +255,7 @@ package struct ServerProcess {
                 HealthExaminer(
                     name: replica.name, store: store, admin: admin,
                     directory: layout.isStoreOnly || options.isWitness ? nil : directory),
-            ])
+            ], revisionTimes: revisionTimes)
         guard early.isEmpty else {
             for port in early { port.handler.serve(port.isPagesOnly ? handler.pagesOnly : handler) }
             return early.map(\.server)
