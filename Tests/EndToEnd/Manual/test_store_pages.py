@@ -55,6 +55,9 @@ ANSWERS = {
     "martlet store get greeting --user root:secret": r"\Agreeting\nagain\n\Z",
     "e --user root:secret auth disable": "^Authentication Disabled$",
 
+    "martlet store get --prefix greet --json > keys.json": r"\A\Z",
+    "martlet store put --stdin < keys.json": r"\Aloaded 1 key\n\Z",
+
     "martlet-dump $DATA/replica-1 stat": r"^ +revision +\d+$.*^/registry/namespaces/ +4 ",
     "martlet-dump $DATA/replica-1 keys /registry/": r"^REVISION .* /registry/namespaces/default$",
     "martlet-dump $DATA/replica-1 get /registry/namespaces/default": '"kind": "Namespace"',
@@ -306,6 +309,7 @@ class StoryTests(unittest.TestCase):
 
         self.paste("Use etcdctl", 0, after={
             "e --user root:secret get greeting # unauthenticated requests are now rejected": refuses})
+        self.paste("Export and load keys", 0)
 
     def test_4_look_inside(self):
         answered = self.paste("Read a replica's files", 0)

@@ -132,7 +132,7 @@ struct HelpTests {
             named.sorted() == [
                 "backup restore", "delete", "image remove", "node remove", "reset", "start",
                 "store compact", "store del", "store member remove", "store member replace",
-                "store member set", "store recover", "up", "volume purge",
+                "store member set", "store recover", "store undo", "up", "volume purge",
             ])
     }
 }

@@ -30,6 +30,7 @@ extension StoreMemberRemove: DeletingCommand {}
 extension StoreMemberReplace: DeletingCommand {}
 extension StoreMemberSet: DeletingCommand {}
 extension StoreRecover: DeletingCommand {}
+extension StoreUndo: DeletingCommand {}
 extension VolumeCommand.Purge: DeletingCommand {}
 
 extension ParsableCommand {

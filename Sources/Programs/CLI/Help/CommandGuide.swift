@@ -121,6 +121,7 @@ package struct CommandGuide: Sendable {
         "store get": .init("--name stock --prefix /fruit/"),
         "store put": .init("--name stock /fruit/apples 10"),
         "store del": .init("--name stock /fruit/apples"),
+        "store undo": .init("--name stock /fruit/ --to 10m"),
         "store watch": .init("--name stock --prefix /fruit/"),
         "store compact": .init("--name stock 1000"),
         "store status": .init("--name stock"),

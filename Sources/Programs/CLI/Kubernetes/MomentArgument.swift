@@ -27,6 +27,14 @@ enum MomentArgument {
                 + "not \(text)")
     }
 
+    /// Reads `--to` as `martlet undo` does, for a command that has no API server to do it.
+    static func moment(_ text: String) throws(ValidationError) -> Moment {
+        if let moment = Moment(try zoned(text), now: start) { return moment }
+        throw ValidationError(
+            "--to is a revision, a duration ago as 10m, or a time as 14:05 or "
+                + "2026-11-22T20:47:39Z, not \(text)")
+    }
+
     /// Gives a local time the user's zone, which the server does not know. Other text stays.
     static func zoned(_ text: String) throws(ValidationError) -> String {
         do {

@@ -1,6 +1,8 @@
 import ArgumentParser
 import Basics
+import Documents
 import Host
+import PlainKeys
 import RemoteStore
 import Store
 import Supervisor
@@ -10,10 +12,10 @@ struct StoreCommand: ParsableCommand {
     static let configuration = CommandConfiguration(
         commandName: "store", abstract: "Read, write and administer the store.",
         subcommands: [
-            StoreGet.self, StorePut.self, StoreDelete.self, StoreWatch.self, StoreCompact.self,
-            StoreStatusCommand.self, StoreMember.self, StoreTransferLeader.self, StoreSnapshot.self,
-            StoreRecover.self, StoreImport.self, StoreExport.self, StoreCheckSwap.self,
-            StoreScrub.self, StoreDefrag.self, StoreAlarm.self,
+            StoreGet.self, StorePut.self, StoreDelete.self, StoreUndo.self, StoreWatch.self,
+            StoreCompact.self, StoreStatusCommand.self, StoreMember.self, StoreTransferLeader.self,
+            StoreSnapshot.self, StoreRecover.self, StoreImport.self, StoreExport.self,
+            StoreCheckSwap.self, StoreScrub.self, StoreDefrag.self, StoreAlarm.self,
         ])
 }
 
@@ -29,6 +31,7 @@ struct StoreGet: StoreClientCommand {
     @Flag(help: "Match all keys that start with KEY.") var prefix = false
     @Flag(help: "Print keys only.") var keysOnly = false
     @Flag(help: "Print values only.") var printValueOnly = false
+    @Flag(help: "Print a JSON line per key: its revisions, and base64.") var json: Bool = false
     @Option(help: "Revision to read at; 0 is the newest.") var rev: Int64 = 0
     @Option(help: "Maximum number of keys; 0 for no limit.") var limit: Int64 = 0
     @Flag(help: "Read the replica's local state, which may be stale.") var serializable = false
@@ -37,6 +40,7 @@ struct StoreGet: StoreClientCommand {
         if keysOnly, printValueOnly {
             throw ValidationError("--keys-only or --print-value-only, not both")
         }
+        if json, printValueOnly { throw ValidationError("--json or --print-value-only, not both") }
     }
 
     func perform(on connection: StoreConnection) async throws {
@@ -45,6 +49,10 @@ struct StoreGet: StoreClientCommand {
         request.keysOnly = keysOnly
         request.isSerializable = serializable
         for found in try await store.rangeOrCopy(request).keyValues {
+            if json {
+                printBytes(KeyRecord.json(found, withValue: !keysOnly).bytes())
+                continue
+            }
             if !printValueOnly { printBytes(found.key) }
             if !keysOnly { printBytes(found.value) }
         }
@@ -53,65 +61,6 @@ struct StoreGet: StoreClientCommand {
 
 func keyRange(_ key: String, prefix: Bool) -> KeyRange {
     prefix ? .prefix(Bytes(key.utf8)) : .key(Bytes(key.utf8))
-}
-
-struct StorePut: StoreClientCommand {
-    static let configuration = CommandConfiguration(
-        commandName: "put", abstract: "Write a key.",
-        discussion: """
-            With --stdin, reads `KEY VALUE` lines and prints one result per line. It exits with 1 \
-            if any of them has failed.
-            """)
-
-    @OptionGroup var connection: StoreConnectionOptions
-    @Argument var key: String?
-    @Argument var value: String?
-    @Option(help: "Lease id to attach, in hexadecimal.") var lease: String?
-    @Flag(help: "Read lines `KEY VALUE` from standard input.") var stdin = false
-
-    func validate() throws {
-        guard stdin ? key == nil : value != nil else {
-            throw ValidationError("give KEY and VALUE, or --stdin")
-        }
-        guard lease == nil || lease.flatMap({ Int64($0, radix: 16) }) != nil else {
-            throw ValidationError("--lease is a hexadecimal number")
-        }
-    }
-
-    func perform(on connection: StoreConnection) async throws {
-        let store = connection.store
-        if let key, let value {
-            try await put(store, Bytes(key.utf8), Bytes(value.utf8))
-            print("OK")
-            return
-        }
-        var (lines, written): (Int, Int) = (0, 0)
-        while let line = readLine() {
-            lines += 1
-            let parts = line.split(separator: " ", maxSplits: 1)
-            guard parts.count == 2 else {
-                say("error: a line is KEY VALUE")
-                continue
-            }
-            do {
-                try await put(store, Bytes(parts[0].utf8), Bytes(parts[1].utf8))
-                written += 1
-                say("OK")
-            } catch let error as StoreError {
-                let isRefusal: Bool = error == .outOfService
-                say("error: \(isRefusal ? await connection.refusals() : error.message)")
-            }
-        }
-        guard written == lines else {
-            throw HostError("\(lines - written) of \(counted(lines, "line")) failed")
-        }
-    }
-
-    private func put(_ store: RemoteStore, _ key: Bytes, _ value: Bytes) async throws {
-        let id = lease.flatMap { Int64($0, radix: 16) } ?? 0
-        let operation = Operation.put(PutRequest(key: key, value: value, lease: id))
-        _ = try await store.transaction(TransactionRequest(success: [operation]))
-    }
 }
 
 struct StoreDelete: StoreClientCommand {
