@@ -10,7 +10,7 @@ import subprocess
 import tempfile
 import unittest
 
-from cluster import MARTLET, Cluster, run, wait_for
+from cluster import MARTLET, Cluster, Result, run, wait_for
 from etcd import Etcd
 
 
@@ -58,17 +58,17 @@ class Cases:
 
     def paste(self, done, label):
         line = next(line for line in done.out.splitlines() if line.startswith(label))
-        run([*shlex.split(line.removeprefix(label)), "--yes"])
+        return run([*shlex.split(line.removeprefix(label)), "--yes"])
 
     def undo_after(self, revision, *meanwhile):
-        """Runs etcdctl between the preview and the answer. Returns the exit code and the error."""
+        """Runs etcdctl between the preview and the answer."""
         process = self.enterContext(subprocess.Popen(
             [MARTLET, "store", "undo", self.prefix, f"--to={revision}", *self.flags], text=True,
             stdin=subprocess.PIPE, stdout=subprocess.PIPE, stderr=subprocess.PIPE))
         self.assertEqual(process.stderr.read(9), "Continue?")
         self.etcdctl(*meanwhile)
-        error = process.communicate("y\n", timeout=60)[1]
-        return process.returncode, error
+        out, error = process.communicate("y\n", timeout=60)
+        return Result(subprocess.CompletedProcess(process.args, process.returncode, out, error))
 
     def test_conditions_name_the_present_revision(self):
         key = self.prefix + "a"
@@ -129,9 +129,9 @@ class Cases:
         good = self.load({b"a": b"1", b"b": b"1"})
         self.load({b"a": b"2"})
         for meanwhile in ("put", "a", "3"), ("put", "b", "3"), ("put", "c", "3"), ("del", "a"):
-            code, error = self.undo_after(good, meanwhile[0], self.prefix + meanwhile[1], *meanwhile[2:])
-            self.assertEqual(code, 1, error)
-            self.assertRegex(error, "nothing was changed: .* has changed since the preview")
+            done = self.undo_after(good, meanwhile[0], self.prefix + meanwhile[1], *meanwhile[2:])
+            self.assertEqual(done.code, 1, done)
+            self.assertRegex(done.err, "nothing was changed: .* has changed since the preview")
         self.assertEqual(self.contents(), {b"b": b"3", b"c": b"3"})
 
     def test_partial_work_is_reported_and_finished(self):
@@ -141,12 +141,14 @@ class Cases:
         self.etcdctl("put", self.prefix + "z", "held", "--lease", lease)
         good = self.revision()
         self.etcdctl("del", "--prefix", self.prefix)
-        code, error = self.undo_after(good, "lease", "revoke", lease)
-        self.assertEqual(code, 3, error)
-        self.assertIn(f"partial: {self.batch} of {self.batch + 6} keys", error)
+        done = self.undo_after(good, "lease", "revoke", lease)
+        self.assertEqual(done.code, 3, done)
+        self.assertIn(f"partial: {self.batch} of {self.batch + 6} keys", done.err)
         self.assertEqual(len(self.contents()), self.batch)
-        self.assertIn("1 key cannot be set back", self.undo("--to", good, "--yes").out)
+        self.assertIn("1 key cannot be set back", self.paste(done, "to finish it: ").out)
         self.assertEqual(self.contents(), keys)
+        self.paste(done, "to undo this: ")
+        self.assertEqual(self.contents(), {})
 
     def test_leases_come_back_or_their_keys_do_not(self):
         leases = {name: self.etcdctl("lease", "grant", "600").out.split()[1] for name in ("live", "gone")}

@@ -86,8 +86,10 @@ struct StoreUndo: StoreClientCommand {
 
     private func reason(for error: any Error, _ connection: StoreConnection) async -> String {
         if let conflict = error as? PrefixUndo.Conflict {
-            let key: String = conflict.key.map(UndoText.name) ?? "a key under the prefix"
-            return "\(key) has changed since the preview"
+            // The store also fails a guard whose revision is compacted.
+            let key: String =
+                conflict.key.map(UndoText.name) ?? "a key under the prefix, or its history,"
+            return "\(key) has changed since the preview; run the undo again to see how"
         }
         let message: String = await connection.explained(error).message
         guard let refusal = error as? StoreError else { return message }

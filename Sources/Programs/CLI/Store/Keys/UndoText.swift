@@ -23,7 +23,7 @@ package enum UndoText {
         let count: String = counted(Int(after.revision - before.revision), "revision")
         return [
             start + text(before.time),
-            "not exact: the store made \(count) from then to \(text(after.time));",
+            "not exact: \(count) followed until \(text(after.time));",
             "all count as later than \(text(time)), and are undone",
         ]
     }
@@ -59,7 +59,7 @@ package enum UndoText {
         -> HostError
     {
         guard written + uncertain > 0 else {
-            return HostError("nothing was changed: \(reason); run it again for a new preview")
+            return HostError("nothing was changed: \(reason)")
         }
         let doubt: String = uncertain > 0 ? ", and perhaps \(uncertain) more" : ""
         return HostError(
