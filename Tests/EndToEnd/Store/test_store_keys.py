@@ -135,7 +135,8 @@ class Cases:
         self.assertEqual(self.contents(), {b"b": b"3", b"c": b"3"})
 
     def test_partial_work_is_reported_and_finished(self):
-        keys = {b"%05d" % n: b"v" for n in range(self.batch + 5)}
+        keys = {b"%05d" % n: b"v" for n in range(10_005)}
+        written = len(keys) // self.batch * self.batch
         self.load(keys)
         lease = self.etcdctl("lease", "grant", "600").out.split()[1]
         self.etcdctl("put", self.prefix + "z", "held", "--lease", lease)
@@ -143,8 +144,8 @@ class Cases:
         self.etcdctl("del", "--prefix", self.prefix)
         done = self.undo_after(good, "lease", "revoke", lease)
         self.assertEqual(done.code, 3, done)
-        self.assertIn(f"partial: {self.batch} of {self.batch + 6} keys", done.err)
-        self.assertEqual(len(self.contents()), self.batch)
+        self.assertIn(f"partial: {written} of 10006 keys", done.err)
+        self.assertEqual(len(self.contents()), written)
         self.assertIn("1 key cannot be set back", self.paste(done, "to finish it: ").out)
         self.assertEqual(self.contents(), keys)
         self.paste(done, "to undo this: ")
