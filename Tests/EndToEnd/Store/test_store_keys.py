@@ -1,4 +1,4 @@
-"""`store undo`, `get --json`, `put --if-revision` and the load of an export, on Martlet and etcd."""
+"""`store undo`, `get --json`, `put --if-revision` and loading an export, on Martlet and etcd."""
 
 import base64
 import datetime
@@ -17,7 +17,8 @@ from etcd import Etcd
 def records(keys):
     """The lines that load these keys and values."""
     return "".join(
-        json.dumps({"key": base64.b64encode(key).decode(), "value": base64.b64encode(value).decode()})
+        json.dumps({"key": base64.b64encode(key).decode(),
+                    "value": base64.b64encode(value).decode()})
         + "\n" for key, value in keys.items())
 
 
@@ -47,7 +48,8 @@ class Cases:
         return self.read()["header"]["revision"]
 
     def contents(self):
-        return {base64.b64decode(one["key"])[len(self.prefix):]: base64.b64decode(one.get("value", ""))
+        return {base64.b64decode(one["key"])[len(self.prefix):]:
+                base64.b64decode(one.get("value", ""))
                 for one in self.read().get("kvs", [])}
 
     def load(self, keys):
@@ -72,10 +74,12 @@ class Cases:
 
     def test_conditions_name_the_present_revision(self):
         key = self.prefix + "a"
-        self.assertIn("revision 0 (absent)", self.store("put", key, 1, "--if-revision=5", code=1).err)
+        self.assertIn("revision 0 (absent)",
+                      self.store("put", key, 1, "--if-revision=5", code=1).err)
         self.store("put", key, 1, "--if-revision=0")
         revision = json.loads(self.store("get", key, "--json").out)["mod_revision"]
-        self.assertIn(f"revision {revision},", self.store("put", key, 2, "--if-revision=0", code=1).err)
+        self.assertIn(f"revision {revision},",
+                      self.store("put", key, 2, "--if-revision=0", code=1).err)
         self.store("put", key, 3, f"--if-revision={revision}")
         self.assertEqual(self.contents(), {b"a": b"3"})
 
@@ -102,7 +106,8 @@ class Cases:
             done = self.store("put", "--stdin", input=good[0] + good[1] + bad + good[2], code=1)
             self.assertIn("line 3: ", done.err)
             self.assertEqual(set(self.contents()), {b"0", b"1"})
-        done = self.store("put", "--stdin", input=f"{self.prefix}0 a b\r\nbad\n{self.prefix}1 c", code=1)
+        lines = f"{self.prefix}0 a b\r\nbad\n{self.prefix}1 c"
+        done = self.store("put", "--stdin", input=lines, code=1)
         self.assertEqual(done.out, "OK\nerror: line 2 is not KEY VALUE\nOK\n")
         self.assertEqual(self.contents(), {b"0": b"a b", b"1": b"c"})
 
@@ -152,7 +157,8 @@ class Cases:
         self.assertEqual(self.contents(), {})
 
     def test_leases_come_back_or_their_keys_do_not(self):
-        leases = {name: self.etcdctl("lease", "grant", "600").out.split()[1] for name in ("live", "gone")}
+        leases = {name: self.etcdctl("lease", "grant", "600").out.split()[1]
+                  for name in ("live", "gone")}
         for name, lease in leases.items():
             self.etcdctl("put", self.prefix + name, "held", "--lease", lease)
         good, export = self.revision(), self.store("get", "--prefix", self.prefix, "--json").out
@@ -161,7 +167,8 @@ class Cases:
                         lambda: self.store("put", "--stdin", input=export, code=3).err):
             self.etcdctl("del", "--prefix", self.prefix)
             self.assertRegex(restore(), "1 key .*lease")
-            self.assertEqual([one["lease"] for one in self.read()["kvs"]], [int(leases["live"], 16)])
+            self.assertEqual([one["lease"] for one in self.read()["kvs"]],
+                             [int(leases["live"], 16)])
 
     def test_compacted_history_is_read_from_a_snapshot(self):
         first = self.load({b"a": b"1"})
@@ -170,7 +177,8 @@ class Cases:
         self.save(file)
         newest = self.load({b"a": b"3", b"b": b"3"})
         self.etcdctl("compact", str(newest))
-        self.assertRegex(self.undo("--to", first, code=1).err, f"oldest revision is {newest}; --from")
+        self.assertRegex(self.undo("--to", first, code=1).err,
+                         f"oldest revision is {newest}; --from")
         self.assertIn("after the newest", self.undo("--to", newest + 1, code=1).err)
         self.assertIn("holds the revisions", self.undo("--to", newest, "--from", file, code=1).err)
         self.assertIn("without their times", self.undo("--to=1h", "--from", file, code=1).err)
@@ -254,7 +262,8 @@ class OnEtcd(Cases, unittest.TestCase):
         self.flags, self.etcdctl = ["--endpoints", etcd.url], etcd.etcdctl
         keys = {b"%d" % n: os.urandom(5000) for n in range(50)}
         self.load(keys)
-        self.assertRegex(self.undo("--to=1", "--yes", code=1).err, "nothing was changed: .*--max-txn-ops")
+        self.assertRegex(self.undo("--to=1", "--yes", code=1).err,
+                         "nothing was changed: .*--max-txn-ops")
         self.assertEqual(self.contents(), keys)
 
 

@@ -136,8 +136,8 @@ struct StorePut: StoreClientCommand {
         if let line: Int = loader.firstLeftOutLine {
             problems.append(
                 "left out \(counted(loader.leftOut, "key")) whose lease this store does not have,"
-                    + " first on line \(line); --lease ID gives all keys a lease, and --lease 0 none"
-            )
+                    + " first on line \(line); --lease ID gives all keys a lease, and"
+                    + " --lease 0 none")
         }
         guard problems.isEmpty else {
             throw HostError(problems.joined(separator: "; "), kind: kind)

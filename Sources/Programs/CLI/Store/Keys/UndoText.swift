@@ -63,8 +63,8 @@ package enum UndoText {
         }
         let doubt: String = uncertain > 0 ? ", and perhaps \(uncertain) more" : ""
         return HostError(
-            "the undo is partial: \(written) of \(counted(total, "key")) set back\(doubt): \(reason)",
-            kind: .incomplete)
+            "the undo is partial: \(written) of \(counted(total, "key")) set back\(doubt):"
+                + " \(reason)", kind: .incomplete)
     }
 
     /// A long key is shown by its end, since the keys of an undo begin alike.
