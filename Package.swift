@@ -526,7 +526,7 @@ let unitTests: [Target] = [
     tests("Reconciling", "Reconciling"),
     tests("Restoring", "Restoring TestSupport"),
     tests("ReplicaCore", "KeyspaceInspection TestSupport"),
-    tests("Replica", "LocalStore PKI TestSupport NIOCore NIOPosix"),
+    tests("Replica", "LocalStore PKI TestSupport NIOCore NIOEmbedded NIOPosix"),
     tests("Rewinding", "Rewinding"),
     tests("Sandbox", "MartletTesting Planning"),
     tests("Scheduler", "Scheduler"),

@@ -24,7 +24,7 @@ public struct Martlet: AsyncParsableCommand {
                 subcommands: [
                     StartCommand.self, StopCommand.self, ListCommand.self, DeleteCommand.self,
                     UpCommand.self, KubeconfigCommand.self, ImageCommand.self,
-                    EnvtestAssetsCommand.self,
+                    FaultCommand.self, EnvtestAssetsCommand.self,
                 ]),
             CommandGroup(
                 name: "Inspection",

@@ -52,6 +52,7 @@ extension Remedy {
             "`martlet start` starts the cluster without loss; --replica N recovers"
                 + " from one all the same"
         case .recoverAgain: "run `martlet store recover` again"
+        case .heal: "`martlet fault heal` ends all faults"
         }
     }
 }

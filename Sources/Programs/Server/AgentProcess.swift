@@ -20,7 +20,7 @@ import NIOPosix
 import NodeAgent
 import Objects
 import PluginParameters
-import PodRuntime
+package import PodRuntime
 import ProcessRuntime
 import RemoteStore
 import Resources
@@ -47,9 +47,12 @@ package struct AgentProcess {
         case supervisorGone
     }
 
-    /// - Parameter hurry: until it is raised, pods that end with the agent get their grace periods.
+    /// - Parameters:
+    ///   - hurry: until it is raised, pods that end with the agent get their grace periods.
+    ///   - connectivity: what `martlet fault` wants done to the connections to the servers.
     package func run(
-        until stop: StopLatch, hurry: StopLatch, reason: @escaping @Sendable () -> StopReason
+        until stop: StopLatch, hurry: StopLatch, connectivity: Watched<Connectivity>,
+        reason: @escaping @Sendable () -> StopReason
     ) async throws {
         let group = MultiThreadedEventLoopGroup(numberOfThreads: 1)
         await VolumeCopier.resumeWriters(directory, node: node)
@@ -62,6 +65,9 @@ package struct AgentProcess {
         await membership?.repair(until: stop)
         let tls = try clientTLS()
         let channel: GRPCChannel = try servers.channel(tls, group, isAgent: true)
+        let route = await ServerRoute(to: servers, for: channel, wanted: connectivity, link: link)
+        let rerouting: Task<Void, Never> = Task { await route.follow() }
+        defer { rerouting.cancel() }
         let store = RemoteStore(channel: channel)
         let network: NetworkSettings = try hostFiles.network
         keepRuntimeID()
@@ -73,7 +79,7 @@ package struct AgentProcess {
         let probes = try await makeProbes(network, joined)
         await loadImportedImages(into: runtime)
         var configuration: NodeAgent.Configuration = hostConfiguration(network, joined, probes)
-        configuration.api = KubernetesClient(sharing: channel, tls: tls) { servers.endpoints }
+        configuration.api = KubernetesClient(sharing: channel, tls: tls) { route.endpoints }
         if let membership { configuration.register = { await membership.register() } }
         configuration.settings = try NodeSettings(arguments: kubernetes.kubeletArguments)
         configuration.port = try kubeletPort(
@@ -109,8 +115,8 @@ package struct AgentProcess {
             tasks.addTask { await membership?.run { await channel.currentConnection() != nil } }
             tasks.addTask {
                 let tunnels = TunnelKeeper(node: node, store: store, tls: tls, group: group)
-                await servers.runForEach(following: channel) {
-                    await serve($0, tunnels, tls, handler)
+                await servers.runForEach(following: channel) { server in
+                    await route.run(for: server) { await serve($0, tunnels, tls, handler) }
                 }
             }
             tasks.addTask { await reportWhenReady(store, runtime) }
@@ -123,6 +129,7 @@ package struct AgentProcess {
             tasks.cancelAll()
             return endsPods
         }
+        await route.close()
         // The next agent adopts containerd.
         if outlivesAgent, reason() == .supervisorGone, runtime is CRIRuntime { return }
         await runtime.shutdown()

@@ -70,7 +70,8 @@ public final class PeerMeeting: Sendable {
             token: token, purpose: .question)
         let loop: any EventLoop = transport.loop.eventLoop
         let answer: EventLoopPromise<PeerStanding> = loop.makePromise()
-        PeerDialler(tls: transport.tls, eventLoop: loop).dial(member) { pipeline in
+        let dialler = PeerDialler(tls: transport.tls, network: transport.network, eventLoop: loop)
+        dialler.dial(member) { pipeline in
             try pipeline.addHandler(IdleStateHandler(readTimeout: .seconds(5)))
             try pipeline.addHandler(Question(hello, answer))
         }.cascadeFailure(to: answer)

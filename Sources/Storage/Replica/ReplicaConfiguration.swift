@@ -26,6 +26,8 @@ public import ReplicaCore
     public var peerListeners: [(host: String, port: Int)] = []
     /// False for a replica that never has peers.
     public var listensForPeers = true
+    /// Gets every connection to or from a peer, so that it can be cut or delayed on purpose.
+    package var network: FaultyNetwork?
     /// While the keyspace file is no larger, reads of one key are served where they come in instead
     /// of on threads that may wait for the disk: the whole file may stay in memory then.
     public var inPlaceBytesMax = Int64.max

@@ -7,6 +7,7 @@ import KubernetesClient
 import NIOCore
 import NIOPosix
 import PKI
+import Supervisor
 
 /// A connection to the Kubernetes API as an administrator, with the keys of a data directory.
 package struct AdminClient: Sendable {
@@ -19,7 +20,11 @@ package struct AdminClient: Sendable {
         let tls = TLSClientOptions(
             authorityPEM: try directory.apiTrust(),
             certificate: try authority.clientCertificate(for: user, in: ["system:masters"]))
-        let servers: [ServerAddress] = try KnownServers(hostFiles).all
+        // A paused server accepts the connection, and would hold up each call for ten seconds.
+        let faults: [String: InjectedFault] = (try? directory.faults())?.faults ?? [:]
+        let servers: [ServerAddress] = try KnownServers(hostFiles).all.filter {
+            faults[$0.name] != .pause
+        }
         var fallback: HTTPClientConnection?
         for server in servers {
             guard

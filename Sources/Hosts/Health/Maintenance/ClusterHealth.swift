@@ -58,6 +58,7 @@ package struct ClusterHealth: Sendable {
             ]
         }
         var checks: [Check] = [await check("processes") { try processes(running) }]
+        checks += injectedFaults()
         let asking = Task {
             host == nil ? nil : try await unlessServerStalls { try await askServers() }
         }
@@ -91,6 +92,15 @@ package struct ClusterHealth: Sendable {
             checks.append(Check(name: "build", isHealthy: true, detail: notice))
         }
         return checks
+    }
+
+    /// Fails while `martlet fault` has set any fault, and is left out otherwise.
+    private func injectedFaults() -> [Check] {
+        let lines: [String]
+        do { lines = try directory.faults().sentences } catch { lines = [error.message] }
+        guard !lines.isEmpty else { return [] }
+        let detail: String = lines.joined(separator: "; ")
+        return [Check(name: "faults", isHealthy: false, detail: detail, remedy: .heal)]
     }
 
     private func kubernetesChecks() async -> [Check] {

@@ -96,6 +96,11 @@ extension Launcher {
         guard Files.exists(directory.lockPath) else {
             throw HostError("\(alreadyRunning), but its folder is gone", remedy: .stopFirst)
         }
+        let faults: [String] = try directory.faults().sentences
+        guard faults.isEmpty else {
+            throw HostError(
+                "\(alreadyRunning), but \(faults.joined(separator: ", "))", remedy: .heal)
+        }
         var record: RunRecord? = try self.record(of: running.pid)
         var patience = StartPatience()
         if let first: Obstacle = record?.obstacles.first {

@@ -71,6 +71,9 @@ package struct Launcher: Sendable {
         let holder: String = specification.local == nil ? "martlet" : "martlet up"
         let lock = try DirectoryLock(path: directory.lockPath, holder: holder)
         defer { lock.release() }
+        // A supervisor that was killed has left these behind.
+        directory.removeFaultRecord()
+        directory.removeFaultRequest()
         let reporter = RunReporter(beginning: specification, notify: notify)
         defer { reporter.end() }
         try await body(reporter)

@@ -68,6 +68,7 @@ struct PreparedHost: Sendable {
             // Removing a container and its network takes far longer than ending a process.
             if runtime.kind != .process { supervisor.agentStopMilliseconds = 60_000 }
             if runtime.kind != .simulated { supervisor.acceptDraining() }
+            supervisor.faultFiles = directory
             return
         }
         supervisor.needsEveryChild = true

@@ -53,6 +53,8 @@ package struct ChildProcess {
     var watchdog: ChildWatchdog
     /// The running child's verdicts on what it watches itself.
     var reportedStalls: [String] = []
+    /// The fault that `martlet fault` has set on it.
+    var injected: ChildFault = ChildFault()
     private var reader: LinkReader = LinkReader()
 
     package init(
@@ -102,6 +104,8 @@ package struct ChildProcess {
         launch.variables = profile.variables
         launch.variables += variables
         launch.fourthDescriptor = ends[1]
+        let connectivity: Connectivity = injected.processStarts()
+        if connectivity != .healthy { SupervisorLink.Order.connect(connectivity).send(on: ends[0]) }
         let child: pid_t
         do { child = try launch.start(logPath: logPath) } catch {
             close(ends[0])
@@ -134,6 +138,7 @@ package struct ChildProcess {
         case .progress(let progress):
             watchdog.hear(progress)
             reportedStalls = progress.stalls
+        case .connectivity(let connectivity): injected.confirm(connectivity)
         case .notice, .failed: break
         }
     }
@@ -161,9 +166,7 @@ package struct ChildProcess {
     }
 
     /// Has an agent give its pods their grace periods, and then end.
-    func askToDrain() {
-        _ = unsafe Glibc.send(link, "d", 1, Int32(truncatingIfNeeded: MSG_NOSIGNAL))
-    }
+    func askToDrain() { SupervisorLink.Order.drain.send(on: link) }
 
     func send(_ signal: Int32) {
         if let pid { kill(pid, signal) }

@@ -59,6 +59,8 @@ package enum Remedy: Sendable, Equatable, Codable {
     /// Start the cluster, which needs no recovery.
     case startWithMajority
     case recoverAgain
+    /// End the faults that were set on purpose.
+    case heal
 }
 
 extension HostError {

@@ -4,10 +4,15 @@ import Host
 
 extension StopLatch {
     /// One that is raised by a signal to stop, or when the supervisor is gone.
-    package static func atSignal(orEndOf link: SupervisorLink?) -> StopLatch {
+    ///
+    /// - Parameter connect: takes the supervisor's orders about this process's connections.
+    package static func atSignal(
+        orEndOf link: SupervisorLink?,
+        whenAskedToConnect connect: @escaping @Sendable (Connectivity) -> Void = { _ in }
+    ) -> StopLatch {
         let stop = StopLatch()
         StopSignals.whenRaised { stop.raise() }
-        link?.whenSupervisorEnds { stop.raise() }
+        link?.listen(whenAskedToDrain: {}, whenAskedToConnect: connect) { stop.raise() }
         return stop
     }
 }

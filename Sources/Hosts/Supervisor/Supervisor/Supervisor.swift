@@ -34,8 +34,8 @@ package struct Supervisor {
     private static let upkeepMilliseconds: UInt64 = 1_000
 
     let program: String
-    private let notify: Notify
-    private var children: [ChildProcess]
+    let notify: Notify
+    var children: [ChildProcess]
     private let signals: Int32
     private let sheet: StallSheet = StallSheet()
     /// Called once, when every server is ready for the first time.
@@ -55,6 +55,10 @@ package struct Supervisor {
     package var needsRestart: (_ isSettled: Bool) -> Bool = { _ in false }
     /// As `needsRestart`, but the servers go on.
     package var needsNodeRestart: () -> Bool = { false }
+    /// Where the requests of `martlet fault` arrive. Only a local cluster takes them.
+    package var faultFiles: (any FaultFiles)?
+    var faultRecord: FaultRecord = FaultRecord()
+    var publishedFaults: FaultRecord = FaultRecord()
 
     package init(
         program: String, children: [ChildProcess], notify: @escaping Notify,
@@ -82,6 +86,7 @@ package struct Supervisor {
             while try !step() {}
         } catch {
             isRestarting = false
+            endFaults(restartsServers: false)
             stopAll()
             throw error
         }
@@ -105,20 +110,29 @@ package struct Supervisor {
             return false
         }
         try noteReadiness()
-        if !shouldStop { retireOutdated(now: now) }
-        for index in children.indices {
+        let drains: Bool = shouldStop && received.allSatisfy { $0 == Self.drainSignal }
+        if shouldStop {
+            let hasPods: Bool = children.contains { $0.role == .agent && $0.isReady }
+            endFaults(restartsServers: drains && hasPods)
+        } else {
+            if hasBeenReady { injectFaults(now: now) }
+            // A restart would kill a paused child, and could take the quorum that a fault has left.
+            if faultRecord.faults.isEmpty { retireOutdated(now: now) }
+        }
+        for index in children.indices where !children[index].injected.forbidsStart {
             if case .waiting(let until) = children[index].state, until <= now {
                 start(index)
             }
         }
-        if shouldStop, received.allSatisfy({ $0 == Self.drainSignal }) { drain() }
+        publishFaults()
+        if drains { drain() }
         return shouldStop
     }
 
     private mutating func watchChildren(now: MonotonicTime) {
         var actions: [(index: Int, ChildWatchdog.Action)] = []
         for index in children.indices where children[index].killTime == nil {
-            guard let pid = children[index].pid,
+            guard let pid = children[index].pid, !children[index].injected.excusesProcess,
                 let action = children[index].watchdog.look(at: pid, now: now)
             else { continue }
             actions.append((index, action))
@@ -199,7 +213,7 @@ package struct Supervisor {
                     "\(name) has lost its directory and does not vote", of: index,
                     remedy: .replaceReplica(replica))
             case .waiting(let reason): reportOnce("\(name) waits \(reason)", of: index)
-            case .noSandbox, .progress: break
+            case .noSandbox, .progress, .connectivity: break
             case .notice(let text) where hasBeenReady: reportOnce(text, of: index)
             case .notice(let text):
                 if !notices.contains(.progress(text)) { notices.append(.progress(text)) }
@@ -223,7 +237,9 @@ package struct Supervisor {
         let wasStalled: Bool = children[index].watchdog.isReplacing
         children[index].watchdog.childEnded()
         children[index].reportedStalls = []
-        if children[index].killTime.take() != nil {
+        let wasIntended: Bool = children[index].injected.excusesProcess
+        children[index].injected.processEnded()
+        if children[index].killTime.take() != nil || wasIntended {
             children[index].state = .waiting(until: .now())
             return
         }
@@ -275,7 +291,7 @@ package struct Supervisor {
     private func millisecondsToNextStart() -> Int32 {
         let now = MonotonicTime.now()
         var least = Self.upkeepMilliseconds
-        for child in children where parting == nil {
+        for child in children where parting == nil && !child.injected.forbidsStart {
             guard case .waiting(let until) = child.state else { continue }
             least = min(least, until.milliseconds(since: now) + 1)
         }

@@ -31,6 +31,8 @@ package struct SupervisorLink: Sendable {
         case failed(String)
         /// Its progress counters.
         case progress(ProgressReport)
+        /// It has done to its connections what the supervisor has ordered.
+        case connectivity(Connectivity)
 
         init?(line: Substring) {
             let word: Substring = line.prefix { $0 != " " }
@@ -43,6 +45,9 @@ package struct SupervisorLink: Sendable {
             case ("failed", true): self = .failed(String(rest))
             case ("notice", true): self = .notice(String(rest))
             case ("progress", true): self = .progress(ProgressReport(line: rest))
+            case ("connectivity", true):
+                guard let state = Connectivity(rawValue: String(rest)) else { return nil }
+                self = .connectivity(state)
             default: return nil
             }
         }
@@ -52,6 +57,7 @@ package struct SupervisorLink: Sendable {
             case .ready: "ready"
             case .empty: "empty"
             case .progress(let report): "progress " + report.line
+            case .connectivity(let state): "connectivity " + state.rawValue
             case .noSandbox: "no-sandbox"
             case .waiting(let reason): "waiting " + Self.oneLine(reason)
             case .notice(let text): "notice " + Self.oneLine(text)
@@ -61,6 +67,33 @@ package struct SupervisorLink: Sendable {
 
         private static func oneLine(_ text: String) -> String {
             String(text.prefix(1_000)).split(separator: "\n").joined(separator: "; ")
+        }
+    }
+
+    /// What a supervisor asks of its child, one byte each.
+    enum Order {
+        case drain
+        case connect(Connectivity)
+
+        init?(byte: UInt8) {
+            let all: [Order] = [.drain] + Connectivity.allCases.map(Order.connect)
+            guard let found: Order = all.first(where: { $0.byte == byte }) else { return nil }
+            self = found
+        }
+
+        private var byte: UInt8 {
+            switch self {
+            case .drain: UInt8(ascii: "d")
+            case .connect(.healthy): UInt8(ascii: "h")
+            case .connect(.isolated): UInt8(ascii: "i")
+            case .connect(.delayed): UInt8(ascii: "l")
+            }
+        }
+
+        /// Writes it to the supervisor's end of a link, without waiting.
+        func send(on link: Int32) {
+            var byte: UInt8 = byte
+            _ = unsafe Glibc.send(link, &byte, 1, Int32(MSG_NOSIGNAL) | Int32(MSG_DONTWAIT))
         }
     }
 
@@ -81,21 +114,31 @@ package struct SupervisorLink: Sendable {
 
     /// Calls `action` once the supervisor is gone, on a thread of its own.
     package func whenSupervisorEnds(_ action: @escaping @Sendable () -> Void) {
-        listen(whenAskedToDrain: {}, whenSupervisorEnds: action)
+        listen(whenAskedToDrain: {}, whenAskedToConnect: { _ in }, whenSupervisorEnds: action)
     }
 
-    /// As `whenSupervisorEnds`, and also hears the only request that a supervisor sends.
+    /// As `whenSupervisorEnds`, and also hears the supervisor's orders. Those that wait already
+    /// are carried out before this returns, so a process with a fault has it from its start.
     package func listen(
         whenAskedToDrain drain: @escaping @Sendable () -> Void,
+        whenAskedToConnect connect: @escaping @Sendable (Connectivity) -> Void,
         whenSupervisorEnds action: @escaping @Sendable () -> Void
     ) {
-        startThread("supervisor") {
+        @Sendable func takeOrders(flags: Int32) {
             var byte: UInt8 = 0
             while true {
-                let count = unsafe recv(Self.descriptor, &byte, 1, 0)
-                if count == 1 { drain() }
-                if count == 0 || (count < 0 && errno != EINTR) { break }
+                let count: Int = unsafe recv(Self.descriptor, &byte, 1, flags)
+                if count == 0 || (count < 0 && errno != EINTR) { return }
+                guard count == 1, let order = Order(byte: byte) else { continue }
+                switch order {
+                case .drain: drain()
+                case .connect(let connectivity): connect(connectivity)
+                }
             }
+        }
+        takeOrders(flags: Int32(MSG_DONTWAIT))
+        startThread("supervisor") {
+            takeOrders(flags: 0)
             action()
         }
     }

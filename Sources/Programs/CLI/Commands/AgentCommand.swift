@@ -4,6 +4,7 @@ import Configuration
 import Host
 import HostFiles
 import Launcher
+import PodRuntime
 import Server
 import Supervisor
 
@@ -48,7 +49,10 @@ struct AgentCommand: HostCommand {
                 hurry.raise()
                 stopWithPods()
             }
-            link?.listen(whenAskedToDrain: stopWithPods) {
+            let connectivity: Watched<Connectivity> = Watched(.healthy)
+            link?.listen(whenAskedToDrain: stopWithPods) { wanted in
+                connectivity.update { $0 = wanted }
+            } whenSupervisorEnds: {
                 hurry.raise()
                 stop.raise()
             }
@@ -56,7 +60,7 @@ struct AgentCommand: HostCommand {
                 hostFiles: hostFiles, node: node, link: link,
                 kubernetes: host.kubernetes.inheriting(from: try hostFiles.joined),
                 mounts: host.local?.mounts ?? [])
-            try await process.run(until: stop, hurry: hurry) {
+            try await process.run(until: stop, hurry: hurry, connectivity: connectivity) {
                 wasSignalled.withLock { $0 } ? .signal : .supervisorGone
             }
         }

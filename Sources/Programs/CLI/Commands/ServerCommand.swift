@@ -8,6 +8,7 @@ import Host
 import HostFiles
 import Launcher
 import Logging
+import Replica
 import Server
 import ServerOptions
 import Supervisor
@@ -65,14 +66,19 @@ struct ServerCommand: HostCommand {
 
     static func run(replica: Int, of host: HostSpecification) async throws {
         try await runSupervised { link in
-            try await serve(replica, host, on: nil, link, until: .atSignal(orEndOf: link))
+            let network = FaultyNetwork()
+            let stop: StopLatch = .atSignal(orEndOf: link) { connectivity in
+                network.follow(connectivity)
+                link?.send(.connectivity(connectivity))
+            }
+            try await serve(replica, host, on: nil, link, peers: network, until: stop)
         }
     }
 
     /// Runs a server of a cluster that was laid out, with a replica or over a foreign etcd.
     private static func serve(
         _ number: Int, _ host: HostSpecification, on given: ExternalStore?,
-        _ link: SupervisorLink?, until stop: StopLatch
+        _ link: SupervisorLink?, peers: FaultyNetwork? = nil, until stop: StopLatch
     ) async throws {
         let hostFiles: StoredHost = host.directory.load()
         let layout = try hostFiles.layout
@@ -83,7 +89,7 @@ struct ServerCommand: HostCommand {
             return try await ServerProcess(
                 hostFiles: hostFiles, layout: layout, replica: try layout.replica(number),
                 link: link, snapshots: host.store.schedule(for: host.directory), options: options,
-                kubernetes: host.kubernetes
+                kubernetes: host.kubernetes, peers: peers
             ).run(until: stop)
         }
         try await ExternalServerProcess(

@@ -14,7 +14,7 @@ import LocalStore
 import Logging
 import NIOCore
 import NIOPosix
-import Replica
+package import Replica
 import ReplicaCore
 import Restoring
 package import ServerOptions
@@ -34,6 +34,8 @@ package struct ServerProcess {
     package let snapshots: SnapshotSchedule.Options
     package let options: ServerOptions
     let kubernetes: KubernetesOptions
+    /// Lets `martlet fault` cut or delay the connections to the other replicas.
+    private let peers: FaultyNetwork?
     /// Of all ports together.
     let budget = MemoryBudget(limitBytes: MemoryLimit.budgetBytes)
     let uploads: ClaimPool = ClaimPool(limitBytes: MemoryLimit.uploadBytes)
@@ -164,6 +166,7 @@ package struct ServerProcess {
         configuration.inPlaceBytesMax = Int64(MemoryLimit.bytes / 2)
         configuration.isArchived = snapshots.archives
         configuration.budget = budget
+        configuration.network = peers
         configuration.keyspace.buffer.fit(memoryBytes: Int(MemoryLimit.bytes))
         configuration.keyspace.packing.fit(memoryBytes: Int(MemoryLimit.bytes))
         configuration.entryBytesInMemoryMax = MemoryLimit.entryBytes
@@ -393,7 +396,7 @@ package struct ServerProcess {
     package init(
         hostFiles: StoredHost, layout: ClusterLayout, replica: ClusterLayout.Replica,
         link: SupervisorLink?, snapshots: SnapshotSchedule.Options, options: ServerOptions,
-        kubernetes: KubernetesOptions
+        kubernetes: KubernetesOptions, peers: FaultyNetwork? = nil
     ) {
         self.hostFiles = hostFiles
         self.layout = layout
@@ -402,5 +405,6 @@ package struct ServerProcess {
         self.snapshots = snapshots
         self.options = options
         self.kubernetes = kubernetes
+        self.peers = peers
     }
 }

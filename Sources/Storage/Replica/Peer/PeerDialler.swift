@@ -7,6 +7,7 @@ import ReplicaCore
 /// Opens connections to peers.
 struct PeerDialler: Sendable {
     let tls: PeerTLS?
+    let network: FaultyNetwork?
     let eventLoop: any EventLoop
 
     func dial(
@@ -14,7 +15,7 @@ struct PeerDialler: Sendable {
         _ addHandlers:
             @escaping @Sendable (ChannelPipeline.SynchronousOperations) throws -> Void
     ) -> EventLoopFuture<any Channel> {
-        let tls = tls
+        let (tls, network) = (tls, network)
         var bootstrap = ClientBootstrap(group: eventLoop)
             .connectTimeout(.seconds(1))
             .channelOption(.socketOption(.so_reuseaddr), value: 1)
@@ -25,6 +26,7 @@ struct PeerDialler: Sendable {
                         try pipeline.addHandler(tls.contexts().client.dialling())
                     }
                     try addHandlers(pipeline)
+                    network?.admit(channel)
                 }
             }
         for (option, value) in PeerSocket.options {

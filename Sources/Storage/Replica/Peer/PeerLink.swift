@@ -34,6 +34,7 @@ final class PeerLink: Sendable {
 
     let member: ReplicaMember
     private let tls: PeerTLS?
+    private let network: FaultyNetwork?
     private let loop: PeerLoop
     private var eventLoop: any EventLoop { loop.eventLoop }
     private let notice: @Sendable (String) -> Void
@@ -72,13 +73,14 @@ final class PeerLink: Sendable {
     private let state: Locked<State>
 
     init(
-        _ member: ReplicaMember, hello: PeerHello, tls: PeerTLS?, loop: PeerLoop,
-        metrics: PeerMetrics, notice: @escaping @Sendable (String) -> Void,
+        _ member: ReplicaMember, hello: PeerHello, tls: PeerTLS?, network: FaultyNetwork?,
+        loop: PeerLoop, metrics: PeerMetrics, notice: @escaping @Sendable (String) -> Void,
         report: @escaping @Sendable (Event) -> Void
     ) {
         self.member = member
         state = Locked(State(hello: hello))
         self.tls = tls
+        self.network = network
         self.loop = loop
         self.metrics = metrics
         self.notice = notice
@@ -161,7 +163,8 @@ final class PeerLink: Sendable {
     }
 
     private func dial() {
-        let done = PeerDialler(tls: tls, eventLoop: eventLoop).dial(member) { pipeline in
+        let dialler = PeerDialler(tls: tls, network: network, eventLoop: eventLoop)
+        let done = dialler.dial(member) { pipeline in
             try pipeline.addHandler(LinkHandler(self))
         }
         done.whenComplete { result in

@@ -18,6 +18,7 @@ final class PeerTransport: Sendable {
     let directory: ReplicaDirectory
     let inbox: Mailbox<ReplicaInput>
     let tls: PeerTLS?
+    let network: FaultyNetwork?
     let progress: ReplicaProgress
     private let budget: MemoryBudget?
     let notice: @Sendable (String) -> Void
@@ -83,6 +84,7 @@ final class PeerTransport: Sendable {
                         throw PeerProtocolError("not started")
                     }
                     try pipeline.addHandler(PeerAcceptor(transport))
+                    transport.network?.admit(channel)
                 }
             }
         for (option, value) in PeerSocket.options {
@@ -119,6 +121,7 @@ final class PeerTransport: Sendable {
         self.directory = directory
         self.inbox = inbox
         self.tls = tls
+        network = configuration.network
         progress = configuration.progress
         budget = configuration.budget
         self.listeners = listeners
@@ -175,8 +178,8 @@ final class PeerTransport: Sendable {
 
     private func makeLink(to member: ReplicaMember, _ hello: PeerHello) -> PeerLink {
         PeerLink(
-            member, hello: hello, tls: tls, loop: loop, metrics: metrics(of: member.id),
-            notice: notice
+            member, hello: hello, tls: tls, network: network, loop: loop,
+            metrics: metrics(of: member.id), notice: notice
         ) {
             self.report($0, of: member.id)
         }

@@ -31,7 +31,8 @@ final class ReportRequest: ChannelInboundHandler {
         loop.scheduleTask(in: .seconds(timeoutSeconds)) {
             answer.succeed(.failure("no answer within \(timeoutSeconds) s"))
         }
-        PeerDialler(tls: transport.tls, eventLoop: loop).dial(member) { pipeline in
+        let dialler = PeerDialler(tls: transport.tls, network: transport.network, eventLoop: loop)
+        dialler.dial(member) { pipeline in
             try pipeline.addHandler(ReportRequest(hello, answer))
         }.whenComplete { result in
             switch result {

@@ -43,7 +43,8 @@ final class SnapshotSender: Sendable {
         let welcome = eventLoop.makePromise(of: SnapshotResumePoint.self)
         let done = eventLoop.makePromise(of: Void.self)
         let hello = hello
-        let dialler = PeerDialler(tls: transport.tls, eventLoop: eventLoop)
+        let dialler = PeerDialler(
+            tls: transport.tls, network: transport.network, eventLoop: eventLoop)
         let dialled = dialler.dial(member) { pipeline in
             try pipeline.addHandler(SenderHandler(hello, welcome: welcome, done: done))
         }

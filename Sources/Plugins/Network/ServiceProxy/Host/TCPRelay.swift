@@ -18,9 +18,10 @@ public enum TCPRelay {
 
     /// For targets that change. The one that accepted last is tried first, so that only a few
     /// connections wait for a silent one. With `sharesPort`, another relay of the same user may
-    /// listen on the address meanwhile.
+    /// listen on the address meanwhile. `prepare` sees each client's channel before it is read.
     public static func listen(
         on address: AddressPort, sharesPort: Bool = false, group: any EventLoopGroup,
+        prepare: (@Sendable (any Channel) -> Void)? = nil,
         targets: @escaping @Sendable () -> [AddressPort]
     ) async throws -> any Channel {
         let preferred: Locked<SocketAddress?> = Locked(nil)
@@ -45,6 +46,7 @@ public enum TCPRelay {
                     for side in [client, server] { probeWhenIdle(side) }
                     try server.pipeline.syncOperations.addHandler(RelayHandler(peer: client))
                     try client.pipeline.syncOperations.addHandler(RelayHandler(peer: server))
+                    prepare?(client)
                 }
             }
             .bind(to: address.socketAddress()).get()
