@@ -13,6 +13,11 @@ let hot: [String] = words(
         + "RemoteStore Backup EtcdMessages EtcdAPI Simulator Catalogue BackupPlanner"
         + " BackupPlannerTests Watchdog KeyspaceInspection store-bench")
 
+/// A simulation spends its time in these, so they are also optimized in the debug build of a package
+/// that depends on this one.
+let simulated: [String] = words(
+    "Basics Store Raft LMDB WriteAheadLog Keyspace ReplicaCore Simulator")
+
 /// No request, packet or pod start spends time in these, so they are optimized for size.
 let cold: [String] = words(
     "CLI HostFiles Joining Restoring ManifestFolder Maintenance Supervisor Dashboard CRIClient "
@@ -80,7 +85,10 @@ func settings(_ name: String) -> [SwiftSetting] {
     let imports: [SwiftSetting] =
         name == "CLI"
         ? [.unsafeFlags(["-disable-upcoming-feature", "MemberImportVisibility"])] : []
-    return house + imports + [.unsafeFlags(releaseFlags(name), .when(configuration: .release))]
+    let isOptimized: Bool = profile == nil && simulated.contains(name)
+    let debug: [SwiftSetting] =
+        isOptimized ? [.unsafeFlags(["-O"], .when(configuration: .debug))] : []
+    return house + imports + debug + [.unsafeFlags(releaseFlags(name), .when(configuration: .release))]
 }
 
 // MARK: The module graph

@@ -4,8 +4,8 @@ import Glibc
 import ReplicaCore
 import Simulator
 
-/// The files of `--report`, `--history` and `--json`. They are opened before the campaign, so that a
-/// bad path costs no run, and keep their old contents until there are new ones.
+/// The files of `--report`, `--history` and `--json`. They are opened before the campaign, so that
+/// a bad path costs no run, and keep their old contents until there are new ones.
 struct SeedFiles {
     private struct Output {
         let path: String

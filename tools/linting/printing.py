@@ -10,7 +10,7 @@ PAGE = "docs/internals/decisions/0030-only-the-cli-prints.md"
 # The two command lines, and the two files that give a Logger its output.
 MAY_PRINT = ("Sources/Programs/CLI", "Sources/Programs/Inspection",
              "Sources/Support/Processes/ProcessLog.swift",
-             "Sources/Libraries/MartletPlugin/Plugin.swift")
+             "Sources/Storage/PluginCore/PluginLink.swift")
 PRINTING = re.compile(
     r"(?<![\w.])(?<!func )(?:Swift\.|Glibc\.)?(?:print|debugPrint|say|puts|fputs|perror)\("
     r"|\b(?:write\(\s*|to: )STD(?:OUT|ERR)_FILENO|\bStandardOutput\b|\bFileHandle\.standard[OE]")

@@ -5,6 +5,10 @@ import Store
 /// Gives the library a simulated process's connection, clock and randomness, and queues the jobs of
 /// its tasks until the simulation runs them.
 final class ProcessBackend: StoreBackend, TaskExecutor {
+    private struct Interrupt {
+        let run: @Sendable () -> Void
+    }
+
     let process: ClientProcess
     /// A job that another thread adds has been woken by something outside the simulation.
     private let queue: Locked<(jobs: [UnownedJob], hasStrayed: Bool)> = Locked(([], false))
@@ -48,16 +52,16 @@ final class ProcessBackend: StoreBackend, TaskExecutor {
     func sleep(until time: Duration) async throws {
         let microseconds = UInt64(
             clamping: (time.attoseconds + 999_999_999_999) / 1_000_000_000_000)
-        let interrupt: Locked<(@Sendable () -> Void)?> = Locked(nil)
+        let interrupt: Locked<Interrupt?> = Locked(nil)
         let result: Result<Void, StoreError> = await withTaskCancellationHandler {
             await withCheckedContinuation { continuation in
                 // Even the shortest sleep takes time, or a loop of them would stop the clock.
                 let end: UInt64 = min(max(microseconds, process.now + 1), 1 << 62)
                 let cancel = process.wake(at: end) { continuation.resume(returning: $0) }
-                if Task.isCancelled { cancel() } else { interrupt.withLock { $0 = cancel } }
+                if Task.isCancelled { cancel() } else { interrupt.withLock { $0 = Interrupt(run: cancel) } }
             }
         } onCancel: {
-            interrupt.withLock { $0 }?()
+            interrupt.withLock { $0 }?.run()
         }
         if case .failure = result { throw CancellationError() }
     }

@@ -84,8 +84,8 @@ struct SeedSearch {
             kind: .escape,
             message: """
                 two runs of the seed differ. A workload depends on the system's random numbers \
-                (use store.random), on the order of a Set or a Dictionary, or on state from outside \
-                the set-up closure.
+                (use store.random), on the order of a Set or a Dictionary, or on state from \
+                outside the set-up closure.
                 first run:  \(shown[0])
                 second run: \(shown[1])
                 """, replay: one)
@@ -105,9 +105,8 @@ struct SeedSearch {
         }
         let shown: Run = try run(smallest, isForReport: true)
         let folder: String = unsafe getenv("TMPDIR").map { unsafe String(cString: $0) } ?? "/tmp"
-        let path: String =
-            one.report
-            ?? "\(folder)/martlet-seed-\(smallest.seeds.lowerBound)-\(UInt32.random(in: 0 ... .max)).html"
+        let name: String = "seed-\(smallest.seeds.lowerBound)-\(UInt32.random(in: 0 ... .max))"
+        let path: String = one.report ?? "\(folder)/martlet-\(name).html"
         var (message, report): (String, String?) = ((shown.failure ?? failure).message, path)
         do { try Files.write(shown.recording.page(command: smallest.sourceText), to: path) } catch {
             (message, report) = (message + "\nthe report was not written: \(error)", nil)

@@ -6,7 +6,7 @@ extension StoreSimulation {
 
     /// Settings with fewer faults and less time under which the simulation still fails.
     ///
-    /// Whatever is left out changes all later draws, so a rare failure keeps faults that it does not
+    /// Whatever is left out changes the timing, so a rare failure keeps faults that it does not
     /// need. Each of those is then tried alone, on other seeds.
     func shrunk(among others: ClosedRange<UInt64>, fails: (Self) -> Bool) -> Self {
         var calm: Self = self

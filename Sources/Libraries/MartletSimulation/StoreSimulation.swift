@@ -27,8 +27,8 @@ public struct StoreSimulation: Sendable {
     public var replicas: Int
     /// Older history is compacted meanwhile; nil keeps it all.
     public var keptRevisions: Int?
-    /// Where the HTML report of a failing seed is written. Without one, it goes to a new file in the
-    /// temporary folder.
+    /// Where the HTML report of a failing seed is written. Without one, it goes to a new file in
+    /// the temporary folder.
     public var report: String?
     /// Gets a line for each event of every seed.
     public var trace: (@Sendable (String) -> Void)?
@@ -71,9 +71,8 @@ public struct StoreSimulation: Sendable {
 
     private func validate() throws(SimulationFailure) {
         if let name: String = faults.first(where: { !Self.allFaults.contains($0) }) {
-            throw .setUp(
-                "there is no fault \"\(name)\"; the faults are \(Self.allFaults.joined(separator: ", "))"
-            )
+            let known: String = Self.allFaults.joined(separator: ", ")
+            throw .setUp("there is no fault \"\(name)\"; the faults are \(known)")
         }
         guard (1...7).contains(replicas) else { throw .setUp("replicas must be from 1 to 7") }
         guard keptRevisions ?? 1 > 0 else { throw .setUp("keptRevisions must be positive") }

@@ -63,8 +63,8 @@ class JobQueue(unittest.TestCase):
         port = free_ports(2)
         client, peer = f"http://127.0.0.1:{port}", f"http://127.0.0.1:{port + 1}"
         server = subprocess.Popen(
-            [MARTLET, "server", "--data-dir", self.folder / "member", "--listen-client-urls", client,
-             "--advertise-client-urls", client, "--listen-peer-urls", peer])
+            [MARTLET, "server", "--data-dir", self.folder / "member", "--listen-peer-urls", peer,
+             "--listen-client-urls", client, "--advertise-client-urls", client])
         self.addCleanup(server.wait)
         self.addCleanup(server.terminate)
         wait_for("it answers", lambda: run([self.shout, client, "0", "up"]))

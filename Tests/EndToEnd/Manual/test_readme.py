@@ -2,9 +2,13 @@
 
 import os
 import re
+import sys
+import tempfile
 import unittest
+from pathlib import Path
 
-from cluster import BINARIES, ROOT
+import swift_stand_in
+from cluster import BINARIES, ROOT, run
 from images import require_containerd
 from test_tutorials import mount_empty
 from transcripts import Terminal, steps
@@ -15,6 +19,16 @@ EXTRA_SECONDS = 300
 
 @unittest.skipUnless(os.environ.get("MARTLET_ISOLATED"), "the page's ports need tools/isolated")
 class ReadmeTests(unittest.TestCase):
+    @unittest.skipUnless(swift_stand_in.DESCRIPTION.exists(), "the programs are not in their build")
+    def test_the_simulation_finds_the_bug(self):
+        package = Path(self.enterContext(tempfile.TemporaryDirectory()))
+        (package / "Tests/Visits").mkdir(parents=True)
+        (package / "Tests/Visits/Visits.swift").write_text(
+            re.search(r"(?s)```swift\n(.*?)```", PAGE)[1])
+        done = run([sys.executable, swift_stand_in.__file__, "test"], cwd=package, check=False,
+                   timeout=300)
+        self.assertIn('the invariant "at most three visits" is broken', done.out + done.err)
+
     def test_from_top_to_bottom(self):
         require_containerd()
         mount_empty("/usr/local/bin")

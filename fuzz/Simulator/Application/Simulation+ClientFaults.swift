@@ -1,7 +1,7 @@
 import Basics
 
 /// The faults of an application's processes. They have generators of their own, one for each fault
-/// and life of a process, so that they strike at much the same points when other faults are left out.
+/// and life of a process, so that they strike at much the same points without other faults.
 struct ClientFaultDraws {
     /// In how many of 10,000 waits each fault strikes.
     private(set) var rates: [ClientFault: Int] = [:]

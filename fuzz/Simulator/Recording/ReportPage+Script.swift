@@ -52,8 +52,9 @@ extension ReportPage {
         function requestText(request) {
           const { type, key, end, revision } = request;
           if (request.compare) {
-            // The other comparisons of the built-in clients always hold, and make the request unique.
-            const tests = request.compare.filter(test => run.processes || test.key.startsWith("key"))
+            // The built-in clients' other comparisons always hold, and make the request unique.
+            const tests = request.compare
+              .filter(test => run.processes || test.key.startsWith("key"))
               .map(test => `if ${test.key} ${testText(test)}: `);
             return tests.join("") + request.success.map(requestText).join(", ");
           }
@@ -74,7 +75,8 @@ extension ReportPage {
 
         function operationText(op) {
           const found = (op.response?.kvs ?? op.response?.results?.flat() ?? [])
-            .filter(kv => kv.key).map(kv => `\n           ${kv.key} = ${short(kv.value)} @${kv.modRevision}`);
+            .filter(kv => kv.key)
+            .map(kv => `\n           ${kv.key} = ${short(kv.value)} @${kv.modRevision}`);
           return `Operation ${op.id}: ${clientName(op.client)} at replica ${op.replica}, `
             + `${during(op)}\n`
             + `request:   ${requestText(op.request)}\nresponse:  ${answerText(op)}`

@@ -55,8 +55,8 @@ extension StoreHandle {
         }
     }
 
-    /// Runs `body` for as long as `hold` runs. If that returns first, `body` is cancelled and awaited,
-    /// and the result is `lost` whatever `body` returns, because it may have stopped halfway.
+    /// Runs `body` for as long as `hold` runs. If that returns first, `body` is cancelled and
+    /// awaited, and the result is `lost` whatever it returns, because it may have stopped halfway.
     func race<Value: Sendable>(
         _ body: @escaping @Sendable () async throws -> Value,
         whileHolding hold: @escaping @Sendable () async throws -> Void,
