@@ -88,7 +88,9 @@ func settings(_ name: String) -> [SwiftSetting] {
     let isOptimized: Bool = profile == nil && simulated.contains(name)
     let debug: [SwiftSetting] =
         isOptimized ? [.unsafeFlags(["-O"], .when(configuration: .debug))] : []
-    return house + imports + debug + [.unsafeFlags(releaseFlags(name), .when(configuration: .release))]
+    return house + imports + debug + [
+        .unsafeFlags(releaseFlags(name), .when(configuration: .release))
+    ]
 }
 
 // MARK: The module graph

@@ -58,7 +58,11 @@ final class ProcessBackend: StoreBackend, TaskExecutor {
                 // Even the shortest sleep takes time, or a loop of them would stop the clock.
                 let end: UInt64 = min(max(microseconds, process.now + 1), 1 << 62)
                 let cancel = process.wake(at: end) { continuation.resume(returning: $0) }
-                if Task.isCancelled { cancel() } else { interrupt.withLock { $0 = Interrupt(run: cancel) } }
+                if Task.isCancelled {
+                    cancel()
+                } else {
+                    interrupt.withLock { $0 = Interrupt(run: cancel) }
+                }
             }
         } onCancel: {
             interrupt.withLock { $0 }?.run()

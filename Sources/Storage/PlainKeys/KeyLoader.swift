@@ -3,13 +3,14 @@ package import Store
 
 /// Loads lines of `KeyRecord` into a store, in batches and in their order.
 ///
-/// It stops at the first line that is malformed or refused, after it has written all lines before
-/// that one. A key whose lease the store does not have is left out, as it would never expire.
+/// It stops at the first line that is malformed, reserved or refused, after it has written all
+/// lines before it. A key whose lease the store lacks is left out, as it would never expire.
 package struct KeyLoader {
     /// Says where a load has stopped. The lines before `line` are done.
     package struct Failure: Error {
         package enum Cause: Sendable, Equatable {
             case malformed(String)
+            case reserved(ReservedPrefix)
             case refused(StoreError)
         }
 
@@ -45,6 +46,9 @@ package struct KeyLoader {
         let record: KeyRecord
         do throws(KeyRecord.Malformed) { record = try KeyRecord(line: text) } catch {
             throw try await stop(at: line, .malformed(error.reason))
+        }
+        do throws(ReservedPrefix) { try ReservedPrefix.refuse(within: record.key) } catch {
+            throw try await stop(at: line, .reserved(error))
         }
         if lease == nil, record.lease != 0 {
             do throws(StoreError) { try await leases.fetch(from: writer.store) } catch {

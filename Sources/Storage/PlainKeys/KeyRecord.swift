@@ -38,13 +38,15 @@ package struct KeyRecord: Sendable, Equatable {
         return json
     }
 
-    /// Whether an input with this first line holds records, and not lines of `KEY VALUE`.
+    /// Whether the line is meant as JSON, and not as `KEY VALUE`.
     ///
     /// A key may begin with a brace too, but then a space follows it, and the line is no JSON.
     package static func begins(_ line: Bytes) -> Bool {
-        line.first == UInt8(ascii: "{")
-            && (line.hasPrefix(Bytes(#"{"key": "#.utf8)) || (try? JSON.parse(line)) != nil
-                || !line.contains(UInt8(ascii: " ")))
+        // A JSON list is no input of either kind, and only the load stops at its first line.
+        line == Bytes("[".utf8)
+            || line.first == UInt8(ascii: "{")
+                && (line.hasPrefix(Bytes(#"{"key": "#.utf8)) || (try? JSON.parse(line)) != nil
+                    || !line.contains(UInt8(ascii: " ")))
     }
 
     package init(line: Bytes) throws(Malformed) {

@@ -11,7 +11,8 @@ package struct PrefixUndo {
         package static let examplesMax: Int = 4
 
         package private(set) var counts: [UndoStep.Kind: Int] = [:]
-        /// The first steps of each kind.
+        /// Of each kind, the steps whose keys were written last, as those are the likeliest to be
+        /// somebody else's work.
         package private(set) var examples: [UndoStep.Kind: [UndoStep]] = [:]
         package private(set) var writes: Int = 0
         package private(set) var batches: Int = 0
@@ -19,9 +20,14 @@ package struct PrefixUndo {
         fileprivate var onlyBatch: UndoBatch?
 
         fileprivate mutating func add(_ step: UndoStep) {
-            let count: Int = (counts[step.kind] ?? 0) + 1
-            counts[step.kind] = count
-            if count <= Self.examplesMax { examples[step.kind, default: []].append(step) }
+            counts[step.kind, default: 0] += 1
+            var kept: [UndoStep] = examples[step.kind] ?? []
+            let place: Int = kept.count {
+                $0.present?.modRevision ?? 0 >= step.present?.modRevision ?? 0
+            }
+            guard place < Self.examplesMax else { return }
+            kept.insert(step, at: place)
+            examples[step.kind] = Array(kept.prefix(Self.examplesMax))
         }
 
         fileprivate mutating func add(_ batch: UndoBatch) {
@@ -49,7 +55,6 @@ package struct PrefixUndo {
     private let prefix: Bytes
     private let past: any KeyPages
     private let writer: BatchWriter
-    private var leases: LiveLeases = LiveLeases()
 
     package init(prefix: Bytes, to past: any KeyPages, from revision: Int64, writer: BatchWriter) {
         (self.prefix, self.past, self.writer) = (prefix, past, writer)
@@ -57,7 +62,7 @@ package struct PrefixUndo {
     }
 
     /// Reads both states and writes nothing. It throws a `ReservedPrefix` if it meets such a key.
-    package mutating func preview() async throws -> Preview {
+    package func preview() async throws -> Preview {
         var preview = Preview()
         var pass: Pass = makePass()
         while let output: UndoPlanner.Output = try await advance(&pass) {
@@ -90,15 +95,11 @@ package struct PrefixUndo {
     }
 
     /// Feeds the planner until it has a step or a batch.
-    private mutating func advance(_ pass: inout Pass) async throws -> UndoPlanner.Output? {
+    private func advance(_ pass: inout Pass) async throws -> UndoPlanner.Output? {
         while let output: UndoPlanner.Output = pass.planner.next() {
             guard case .needs(let side) = output else { return output }
             let page: [KeyValue]? = try await side == .past ? pass.past.next() : pass.present.next()
             try ReservedPrefix.refuse(among: (page ?? []).lazy.map { $0.key }, under: prefix)
-            if side == .past, page?.contains(where: { $0.lease != 0 }) == true {
-                try await leases.fetch(from: writer.store)
-                pass.planner.leases = leases.ids
-            }
             pass.planner.take(page, of: side)
         }
         return nil

@@ -5,8 +5,8 @@ package import Store
 package struct UndoStep: Sendable, Equatable {
     package enum Kind: Sendable, CaseIterable {
         case create, change, delete
-        /// The key had a lease that has ended, so it stays as it is now. Without the lease the old
-        /// value would never expire, and a lock, for example, would be held for ever.
+        /// The key has or had a lease, so it stays as it is. It stands for a running client, and
+        /// to delete or recreate it would hand over a lock behind that client's back.
         case skip
     }
 
@@ -17,7 +17,7 @@ package struct UndoStep: Sendable, Equatable {
 
     /// Returns nil if the key has its old value and lease, whatever its revisions are. That is why
     /// an undo which has stopped halfway can be run again.
-    init?(past: KeyValue?, present: KeyValue?, leases: Set<Int64>) {
+    init?(past: KeyValue?, present: KeyValue?) {
         guard let either: KeyValue = past ?? present else { return nil }
         if let past, let present, past.lease == present.lease,
             past.value.count == present.value.count, past.value.hasPrefix(present.value)
@@ -25,7 +25,7 @@ package struct UndoStep: Sendable, Equatable {
             return nil
         }
         (key, self.past, self.present) = (either.key, past, present)
-        if let past, past.lease != 0, !leases.contains(past.lease) {
+        if past?.lease ?? 0 != 0 || present?.lease ?? 0 != 0 {
             kind = .skip
         } else {
             kind = past == nil ? .delete : present == nil ? .create : .change
@@ -35,7 +35,7 @@ package struct UndoStep: Sendable, Equatable {
     var write: KeyWrite? {
         guard kind != .skip else { return nil }
         return KeyWrite(
-            key: key, value: past?.value, lease: past?.lease ?? 0,
+            key: key, value: past?.value, lease: 0,
             expectedRevision: present?.modRevision ?? 0)
     }
 }
@@ -70,8 +70,6 @@ package struct UndoPlanner: Sendable {
         var isWaiting: Bool { position == page.count && !hasEnded }
     }
 
-    /// The leases that exist now. They must be set before a page of the past refers to one.
-    package var leases: Set<Int64> = []
     private let limits: BatchLimits
     private var past: Cursor = Cursor()
     private var present: Cursor = Cursor()
@@ -98,7 +96,7 @@ package struct UndoPlanner: Sendable {
                 if isOrderedBefore(oldKey, newKey) { new = nil }
                 if isOrderedBefore(newKey, oldKey) { old = nil }
             }
-            let step = UndoStep(past: old, present: new, leases: leases)
+            let step = UndoStep(past: old, present: new)
             if let write: KeyWrite = step?.write {
                 guard batch.hasRoom(for: write, within: limits) else {
                     defer { rest.start = write.key }

@@ -135,6 +135,8 @@ class StoreOfANonRootUser(unittest.TestCase):
         paused = self.pid("replica-2")
         self.martlet("fault", "stop", "replica-1")
         self.put("replica-3", "8")
+        self.assertRegex(self.martlet("store", "member", "replace", "1", check=False).err,
+                         "replica-1 is stopped; .*fault heal")
         self.assertEqual(self.martlet("fault", "pause", "replica-2").out,
                          "replica-1 is stopped\nreplica-2 is paused\n")
         self.assertIn("no process to pause", self.martlet(
@@ -265,6 +267,10 @@ class KubernetesCluster(PodTools, unittest.TestCase):
                  lambda: {"faults", "processes", "nodes"}.isdisjoint(self.failures()))
 
     def test_2_the_api_outlives_one_replica_but_not_two(self):
+        self.martlet("fault", "stop", "replica-1")
+        self.assertRegex(self.martlet("why", check=False).err, "replica-1 is stopped; .*fault heal")
+        self.martlet("fault", "heal")
+        wait_for("a healthy store", lambda: "store" not in self.failures())
         self.martlet("fault", "pause", "replica-1")
         create = partial(self.cluster.kubectl, "--request-timeout=10s", "create", "configmap",
                          context="martlet-3", check=False)

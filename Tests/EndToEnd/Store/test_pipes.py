@@ -101,8 +101,8 @@ class Pipes(unittest.TestCase):
             self.assertIn("kept", self.shell(f"martlet dump {folder} get word").out)
         start = f"martlet start --data-dir three --restore - --store-port {free_ports(10)}"
         self.addCleanup(run, [MARTLET, "stop", "--data-dir", self.folder / "three"], check=False)
-        refused = self.shell(f"martlet backup save - $D | {start} --manifests .", 1)
-        self.assertIn("nothing is restored: --manifests", refused.err)
+        refused = self.shell(f"martlet backup save - $D | {start} --runtime process", 1)
+        self.assertIn("nothing is restored: --runtime", refused.err)
         self.shell(f"martlet backup save - $D | {start}")
         self.assertEqual(self.shell("martlet store get word --data-dir three").out, "word\nkept\n")
 
@@ -119,7 +119,7 @@ class Pipes(unittest.TestCase):
 
     def test_flags_without_an_effect_are_refused(self):
         for line, cause in [
-            ("start --data-dir new --store-only --manifests .", "--manifests has no effect"),
+            ("start --data-dir new --store-only --runtime process", "--runtime has no effect"),
             ("store get word $D --cert c --key k", "need --endpoints"),
             ("store get word $D --endpoints http://127.0.0.1:1", "does not go with --endpoints"),
             ("store put word --stdin $D", "or --stdin"), ("changes -A -n shop", "not both"),

@@ -127,7 +127,7 @@ class Cases:
         self.assertEqual(self.read(f"--rev={first}")["kvs"], self.read()["kvs"])
         self.assertIn("beside", self.etcdctl("get", self.prefix[:-1] + "0").out)
         self.assertIn("nothing to undo", self.undo("--to", good).out)
-        self.paste(done, "to undo this: ")
+        self.paste(done, "to undo this and all later writes: ")
         self.assertEqual(self.contents(), after)
 
     def test_guards_keep_a_later_write(self):
@@ -139,36 +139,46 @@ class Cases:
             self.assertRegex(done.err, "nothing was changed: .* has changed since the preview")
         self.assertEqual(self.contents(), {b"b": b"3", b"c": b"3"})
 
-    def test_partial_work_is_reported_and_finished(self):
+    def test_a_later_write_stops_an_undo_of_several_batches(self):
         keys = {b"%05d" % n: b"v" for n in range(10_005)}
-        written = len(keys) // self.batch * self.batch
-        self.load(keys)
-        lease = self.etcdctl("lease", "grant", "600").out.split()[1]
-        self.etcdctl("put", self.prefix + "z", "held", "--lease", lease)
-        good = self.revision()
+        good = self.load(keys)
         self.etcdctl("del", "--prefix", self.prefix)
-        done = self.undo_after(good, "lease", "revoke", lease)
-        self.assertEqual(done.code, 3, done)
-        self.assertIn(f"partial: {written} of 10006 keys", done.err)
-        self.assertEqual(len(self.contents()), written)
-        self.assertIn("1 key cannot be set back", self.paste(done, "to finish it: ").out)
+        done = self.undo_after(good, "put", self.prefix + "10004", "mine")
+        self.assertEqual((done.code, self.contents()), (1, {b"10004": b"mine"}), done)
+        done = self.undo("--to", good, "--yes")
         self.assertEqual(self.contents(), keys)
-        self.paste(done, "to undo this: ")
-        self.assertEqual(self.contents(), {})
+        self.paste(done, "to undo this and all later writes: ")
+        self.assertEqual(self.contents(), {b"10004": b"mine"})
 
-    def test_leases_come_back_or_their_keys_do_not(self):
+    def test_keys_with_leases(self):
         leases = {name: self.etcdctl("lease", "grant", "600").out.split()[1]
                   for name in ("live", "gone")}
         for name, lease in leases.items():
             self.etcdctl("put", self.prefix + name, "held", "--lease", lease)
-        good, export = self.revision(), self.store("get", "--prefix", self.prefix, "--json").out
+        good = self.load({b"config": b"1"})
+        export = self.store("get", "--prefix", self.prefix, "--json").out
         self.etcdctl("lease", "revoke", leases["gone"])
-        for restore in (lambda: self.undo("--to", good, "--yes").out,
-                        lambda: self.store("put", "--stdin", input=export, code=3).err):
-            self.etcdctl("del", "--prefix", self.prefix)
-            self.assertRegex(restore(), "1 key .*lease")
-            self.assertEqual([one["lease"] for one in self.read()["kvs"]],
-                             [int(leases["live"], 16)])
+        self.etcdctl("del", "--prefix", self.prefix)
+        self.etcdctl("put", self.prefix + "lock", "held", "--lease", leases["live"])
+        self.assertIn("3 keys with a lease", self.undo("--to", good, "--yes", code=3).err)
+        self.assertEqual(self.contents(), {b"config": b"1", b"lock": b"held"})
+        self.assertRegex(self.store("put", "--stdin", input=export, code=3).err, "1 key .*lease")
+        self.assertEqual([one.get("lease") for one in self.read()["kvs"]],
+                         [None, *[int(leases["live"], 16)] * 2])
+
+    def test_stray_lines_around_an_export(self):
+        export = records({self.prefix.encode() + b"a": b"1"})
+        for start in "\ufeff", "\n\n":
+            self.assertEqual(self.store("put", "--stdin", input=start + export).out,
+                             "loaded 1 key\n")
+        before = self.revision()
+        self.store("put", "--stdin", input=json.dumps([json.loads(export)], indent=2), code=1)
+        self.assertIn("line 2 is JSON",
+                      self.store("put", "--stdin", input="notice\n" + export, code=1).err)
+        for key in b"/registry/pods/a/b", b"/martlet/journal":
+            self.assertIn("belong to a cluster",
+                          self.store("put", "--stdin", input=records({key: b"v"}), code=1).err)
+        self.assertEqual(self.revision(), before)
 
     def test_compacted_history_is_read_from_a_snapshot(self):
         first = self.load({b"a": b"1"})
@@ -208,8 +218,6 @@ class Cases:
 
 
 class OnMartlet(Cases, unittest.TestCase):
-    batch = 10_000
-
     @classmethod
     def setUpClass(cls):
         cls.cluster = Cluster(nodes=0, flags=["--store-only"])
@@ -239,8 +247,6 @@ class OnMartlet(Cases, unittest.TestCase):
 
 
 class OnEtcd(Cases, unittest.TestCase):
-    batch = 127
-
     @classmethod
     def setUpClass(cls):
         etcd = Etcd(members=1, flags=["--max-txn-ops", "128"])

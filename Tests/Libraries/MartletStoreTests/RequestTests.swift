@@ -27,7 +27,8 @@ import Testing
             #expect(await errorCode { try await store.get("a", at: .max) } == .invalidArgument)
             #expect(await errorCode { try await store.put("", []) } == .invalidArgument)
             let health = try await store.health()
-            #expect(health.isHealthy && health.replicas == [health.leader])
+            #expect(health.isHealthy && health.replicas.contains(health.leader ?? ""))
+            #expect(health.replicas.count == (way == .simulated ? 3 : 1))
             #expect(health.revision == first + 3)
         }
     }

@@ -89,12 +89,12 @@ struct UndoTextTests {
         try await write("a", nil)
         try await write("bd", start + Bytes("new".utf8) + start)
         _ = try await store.leaseRevoke(id: 7)
-        var undo = PrefixUndo(
+        let undo = PrefixUndo(
             prefix: [], to: past, from: store.revision, writer: try await BatchWriter(asking: store)
         )
         let now: WallTime = .now()
         let lines: [String] =
-            UndoText.exactness(
+            try UndoText.exactness(
                 of: now, .init(revision: 1_000_000_000, time: now),
                 .init(revision: 1_000_100_000, time: now))
             + UndoText.lines(of: try await undo.preview())
@@ -103,6 +103,17 @@ struct UndoTextTests {
         #expect(lines.contains { $0.contains("new") && $0.contains("old") })
         #expect(lines.count { $0.hasSuffix("and 6 more") } == 4)
         #expect(lines.last == "9 to create, 9 to change, 9 to delete, in one commit")
+    }
+
+    @Test func aTimeInAGapOfTheRecordIsRefused() throws {
+        let times = [0, 60, 61].map { WallTime(milliseconds: 1_800_000_000_000 + 1000 * $0) }
+        let before = RevisionTimes.Sighting(revision: 4, time: times[0])
+        let error = #expect(throws: HostError.self) {
+            try UndoText.exactness(of: times[1], before, .init(revision: 9, time: times[2]))
+        }
+        #expect(error?.message.contains("it was 4 at") == true)
+        let quiet = try UndoText.exactness(of: times[1], before, .init(revision: 4, time: times[2]))
+        #expect(quiet.count == 1)
     }
 
     @Test func partialWorkHasItsOwnExitCode() {

@@ -5,8 +5,6 @@ import TestSupport
 import Testing
 
 struct UndoPlannerTests {
-    private static let leases: Set<Int64> = [7]
-
     private func state(_ random: inout SeededRandom) -> [KeyValue] {
         let alphabet: Bytes = [0, 1, 0x61, 0xff]
         var keys: Set<Bytes> = []
@@ -27,7 +25,6 @@ struct UndoPlannerTests {
         _ random: inout SeededRandom
     ) -> (steps: [UndoStep], batches: [UndoBatch]) {
         var planner = UndoPlanner(.prefix([0x70]), limits: limits)
-        planner.leases = Self.leases
         var rest: [UndoPlanner.Side: [KeyValue]] = [.past: past, .present: present]
         var (steps, batches): ([UndoStep], [UndoBatch]) = ([], [])
         while let output: UndoPlanner.Output = planner.next() {
@@ -61,7 +58,9 @@ struct UndoPlannerTests {
             var expected: [Bytes: UndoStep.Kind] = [:]
             for key in Set(old.keys).union(new.keys) where old[key] != new[key] {
                 expected[key] = old[key] == nil ? .delete : new[key] == nil ? .create : .change
-                if old[key]?.lease == 8 { (expected[key], wanted[key]) = (.skip, new[key]) }
+                if [old[key], new[key]].contains(where: { $0?.lease ?? 0 != 0 }) {
+                    (expected[key], wanted[key]) = (.skip, new[key])
+                }
             }
             #expect(steps.map(\.key) == expected.keys.sorted(by: isOrderedBefore), "seed \(seed)")
             #expect(steps.allSatisfy { $0.kind == expected[$0.key] }, "seed \(seed)")
@@ -166,19 +165,15 @@ struct PrefixUndoTests {
         #expect(values == Array(repeating: bytes("good"), count: 6))
     }
 
-    @Test func aLeaseThatEndsAfterThePreviewWritesNothing() async throws {
+    @Test func thePreviewShowsTheLastWritesFirst() async throws {
         let store = try KeyspaceStore()
         defer { store.close() }
-        _ = try await store.leaseGrant(id: 7, ttlSeconds: 600)
-        try await store.put("/a/lock", "mine", lease: 7)
-        let good: Int64 = store.revision
-        try await store.delete("/a/lock")
-        var undo = undo(store, to: good, try await BatchWriter(asking: store))
-        let preview: PrefixUndo.Preview = try await undo.preview()
-        #expect(preview.counts == [.create: 1])
-        _ = try await store.leaseRevoke(id: 7)
-        await #expect(throws: StoreError.leaseNotFound) { try await undo.apply(preview) }
-        #expect(try await store.contents().isEmpty)
+        let good: Int64 = try await damage(store)
+        try await store.put("/a/2", "another client's")
+        let preview = try await undo(store, to: good, try await BatchWriter(asking: store))
+            .preview()
+        #expect(
+            preview.examples[.change]?.map(\.key) == ["/a/2", "/a/5", "/a/4", "/a/3"].map(bytes))
     }
 
     @Test(arguments: ["", "/", "/registry"])
@@ -187,14 +182,14 @@ struct PrefixUndoTests {
         defer { store.close() }
         let writer: BatchWriter = store.writer(usesCommits: true, writes: 10)
         try await store.put("/registry-of-mine", "1")
-        var plain = undo(store, prefix, to: 1, writer)
+        let plain = undo(store, prefix, to: 1, writer)
         #expect(try await plain.preview().counts == [.delete: 1])
         try await store.put("/registry/pods/a/b", "1")
         let withPod: Int64 = store.revision
-        var present = undo(store, prefix, to: 1, writer)
+        let present = undo(store, prefix, to: 1, writer)
         await #expect(throws: ReservedPrefix.kubernetes) { try await present.preview() }
         try await store.delete("/registry/pods/a/b")
-        var past = undo(store, prefix, to: withPod, writer)
+        let past = undo(store, prefix, to: withPod, writer)
         await #expect(throws: ReservedPrefix.kubernetes) { try await past.preview() }
     }
 }

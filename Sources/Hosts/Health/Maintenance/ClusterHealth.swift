@@ -179,6 +179,14 @@ package struct ClusterHealth: Sendable {
                 if status.leaderID == 0 { problems.append("\(name) has no leader") }
                 if status.isLearner { problems.append("\(name) does not vote yet") }
                 problems += status.alarms.map { "\($0)" }.filter { !problems.contains($0) }
+                // A local layout omits a removed replica, also while its successor is a learner.
+                for member in status.members where member.isLearner && host == nil {
+                    let line: String = "\(member.name) does not vote yet"
+                    let isAsked: Bool = targets.contains { $0.name == member.name }
+                    if layout.externalStore == nil, !isAsked, !problems.contains(line) {
+                        problems.append(line)
+                    }
+                }
             } catch let refusal as Refusal {
                 problems.append("\(name): \(refusal)")
             } catch {

@@ -26,7 +26,9 @@ extension EmbeddedStore {
             guard try replica.readIdentity() != nil else {
                 throw EmbeddedStoreError(.invalidArgument, "\(directory) holds no store")
             }
-            guard let lock = try DirectoryLock(path: replica.lock, waitingMilliseconds: 0) else {
+            // A process that is being spawned shares the lock of a closed store for a moment.
+            let wait: UInt64 = Limits.killedProcessMilliseconds
+            guard let lock = try DirectoryLock(path: replica.lock, waitingMilliseconds: wait) else {
                 throw EmbeddedStoreError(.invalidArgument, "close the store in \(directory) first")
             }
             defer { lock.release() }

@@ -9,6 +9,7 @@ import KubernetesClient
 import NIOCore
 import NIOPosix
 import Streams
+import Supervisor
 
 /// The flags with which a command finds its cluster's API server.
 struct APIConnectionOptions: ParsableArguments, ChoosesCluster {
@@ -152,6 +153,12 @@ struct APIConnection: Sendable {
             throw Refusal(description: ChangeText.printable(message))
         } catch {
             if !hasProxy, (error as? HTTPError)?.isConnectionRefused == true {
+                if let faults: [String] = try? CommandWriter.current.directory?.faults().sentences,
+                    !faults.isEmpty
+                {
+                    let causes: String = faults.joined(separator: "; ")
+                    throw HostError("no response from \(server): \(causes)", remedy: .heal)
+                }
                 // Without its directory, `start` would make another cluster.
                 guard CommandWriter.current.directory?.isJoinedHost == false else {
                     throw HostError("no cluster is running at \(server)")

@@ -7,6 +7,7 @@ import HostFiles
 import RemoteStore
 import ReplicaCore
 import Store
+import Supervisor
 
 struct StoreMemberReplace: ReportingCommand {
     static let configuration = CommandConfiguration(
@@ -21,6 +22,11 @@ struct StoreMemberReplace: ReportingCommand {
 
     func perform() async throws {
         let connection = try await StoreConnection(connection)
+        // A replica that is down cannot refuse, and would come back as a removed member.
+        for (name, fault) in try connection.directory?.faults().faults ?? [:]
+        where name.hasPrefix("replica-") && fault != .delay {
+            throw HostError("\(name) is \(fault.participle)", remedy: .heal)
+        }
         // A running replica takes a moment to notice that its folder is gone; until then its
         // peers find it in good order.
         var patience = hasLostDirectory ? 50 : 0

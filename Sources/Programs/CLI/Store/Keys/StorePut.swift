@@ -53,7 +53,9 @@ struct StorePut: StoreClientCommand {
             return
         }
         var input = InputLines()
-        guard let first: Bytes = try Self.line(of: &input) else { return }
+        var first: Bytes? = try Self.line(of: &input).map(UserFile.utf8)
+        while first?.isEmpty == true { first = try Self.line(of: &input) }
+        guard let first else { return }
         if KeyRecord.begins(first) {
             try await load(first, &input, connection)
         } else {
@@ -89,7 +91,13 @@ struct StorePut: StoreClientCommand {
     {
         var written: Int = 0
         var next: Bytes? = first
+        let skipped: Int = input.number - 1
         while let line: Bytes = next {
+            guard !KeyRecord.begins(line) else {
+                throw HostError(
+                    "line \(input.number) is JSON, but the first line is not; the lines before it"
+                        + " were taken as KEY VALUE, and no later ones")
+            }
             let parts: [ArraySlice<UInt8>] = line.split(separator: UInt8(ascii: " "), maxSplits: 1)
             do {
                 guard parts.count == 2 else {
@@ -104,8 +112,9 @@ struct StorePut: StoreClientCommand {
             }
             next = try Self.line(of: &input)
         }
-        guard written == input.number else {
-            throw HostError("\(input.number - written) of \(counted(input.number, "line")) failed")
+        let lines: Int = input.number - skipped
+        guard written == lines else {
+            throw HostError("\(lines - written) of \(counted(lines, "line")) failed")
         }
     }
 
@@ -150,6 +159,8 @@ struct StorePut: StoreClientCommand {
         let reason: String =
             switch failure.cause {
             case .malformed(let reason): ChangeText.printable(reason)
+            case .reserved(let prefix):
+                "keys under \(prefix.rawValue) belong to a cluster, and come back only by a restore"
             case .refused(let error): await connection.explained(error).message
             }
         let doubt: String? = failure.uncertainThrough.map {

@@ -56,9 +56,10 @@ struct StoreUndo: StoreClientCommand {
             throw refusal(reserved)
         }
         for line in target.lines + UndoText.lines(of: preview) { say(line) }
-        guard preview.writes > 0 else { return }
+        guard preview.writes > 0 else { return try requireNoneSkipped(preview) }
         if !yes { try requireConfirmation() }
-        let reverse: String = "to undo this: " + command(to: undo.revision, from: nil)
+        let reverse: String =
+            "to undo this and all later writes: " + command(to: undo.revision, from: nil)
         // It comes first in case the command is interrupted between two batches.
         if preview.batches > 1 { say(reverse) }
         do { try await undo.apply(preview) } catch {
@@ -72,6 +73,14 @@ struct StoreUndo: StoreClientCommand {
         }
         say("\(counted(undo.written, "key")) set back; the store is at revision \(undo.reached)")
         if preview.batches == 1 { say(reverse) }
+        try requireNoneSkipped(preview)
+    }
+
+    private func requireNoneSkipped(_ preview: PrefixUndo.Preview) throws(HostError) {
+        guard let skipped: Int = preview.counts[.skip] else { return }
+        throw HostError(
+            "the undo is partial: it has left \(counted(skipped, "key")) with a lease alone",
+            kind: .incomplete)
     }
 
     private func refusal(_ reserved: ReservedPrefix) -> HostError {
@@ -93,7 +102,6 @@ struct StoreUndo: StoreClientCommand {
         }
         let message: String = await connection.explained(error).message
         guard let refusal = error as? StoreError else { return message }
-        if refusal == .leaseNotFound { return "a key's lease has ended since the preview" }
         guard refusal.code == .tooLarge || refusal == .tooManyOperations else { return message }
         return "\(message); raise the server's --max-request-bytes or --max-txn-ops"
     }

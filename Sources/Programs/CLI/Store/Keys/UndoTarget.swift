@@ -54,7 +54,7 @@ struct UndoTarget {
                 revision = bounds.before.revision
                 let now = RevisionTimes.Sighting(
                     revision: try await newestRevision(), time: .now())
-                lines = UndoText.exactness(of: time, bounds.before, bounds.after ?? now)
+                lines = try UndoText.exactness(of: time, bounds.before, bounds.after ?? now)
             }
             try await requireRetained(revision)
             return UndoTarget(
@@ -78,28 +78,21 @@ struct UndoTarget {
                 "holds the revisions \(saved.revisions.lowerBound) to \(revision)"
             let time = WallTime(milliseconds: saved.savedMilliseconds)
             let isDated: Bool = saved.savedMilliseconds > 0
-            var notes: [String] = []
             switch try Self.resolved(moment, newest: revision) {
             case .revision(let given):
                 guard saved.revisions.contains(given) else {
                     throw HostError("the snapshot \(holds), and not \(given)")
                 }
                 revision = given
-            case .time(let wanted):
-                guard isDated, time <= wanted else {
-                    throw HostError(
-                        "the snapshot \(holds) without their times"
-                            + (isDated ? ", and was saved later, at \(UndoText.text(time))" : "")
-                            + "; give --to a revision, or leave it out for the newest")
-                }
-                notes = [
-                    "not exact: the writes from then to \(UndoText.text(wanted)) are undone too"
-                ]
+            case .time:
+                throw HostError(
+                    "the snapshot \(holds) without their times; give --to a revision, or leave it"
+                        + " out for the newest")
             }
             let origin: String = isDated ? "saved at \(UndoText.text(time))" : "in the file"
             return UndoTarget(
                 revision: revision, pages: try saved.pages(of: .prefix(prefix), at: revision),
-                lines: ["back to revision \(revision) of the snapshot \(origin)"] + notes)
+                lines: ["back to revision \(revision) of the snapshot \(origin)"])
         }
 
         private func requireRetained(_ revision: Int64) async throws {

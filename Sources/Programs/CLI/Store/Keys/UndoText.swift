@@ -9,17 +9,27 @@ import Store
 package enum UndoText {
     private static let keyColumns: Int = 28
     private static let valueColumns: Int = 17
+    private static let gapMicrosecondsMax: Int64 = 1_000_000
 
     package static func text(_ time: WallTime) -> String {
         WallTime.text(milliseconds: max(1, time.milliseconds))
     }
 
     /// Says which revision stands for a time, given the sightings on both sides of it.
+    ///
+    /// Throws if that revision would also undo what was written well before the time, as where a
+    /// crash has left a gap in the record.
     package static func exactness(
         of time: WallTime, _ before: RevisionTimes.Sighting, _ after: RevisionTimes.Sighting
-    ) -> [String] {
+    ) throws(HostError) -> [String] {
         let start: String = "back to revision \(before.revision), which was the newest at "
         guard after.revision > before.revision else { return [start + text(time)] }
+        guard time.microseconds - before.time.microseconds <= gapMicrosecondsMax else {
+            throw HostError(
+                "the revision at \(text(time)) is not known: it was \(before.revision) at"
+                    + " \(text(before.time)), and \(after.revision) at \(text(after.time));"
+                    + " give --to a revision")
+        }
         let count: String = counted(Int(after.revision - before.revision), "revision")
         return [
             start + text(before.time),
@@ -44,7 +54,8 @@ package enum UndoText {
         var lines: [String] =
             rows.isEmpty ? [] : table(rows).split(separator: "\n").map(String.init)
         if let skipped: Int = preview.counts[.skip] {
-            lines.append("\(counted(skipped, "key")) cannot be set back: the old lease has ended")
+            lines.append(
+                "\(counted(skipped, "key")) not set back: a key with a lease belongs to its client")
         }
         guard preview.writes > 0 else {
             return lines + [rows.isEmpty ? "nothing to undo" : "nothing else to undo"]
@@ -74,16 +85,17 @@ package enum UndoText {
     }
 
     private static func detail(_ step: UndoStep) -> String {
-        if step.kind == .skip { return "its old lease has ended" }
+        if step.kind == .skip {
+            return step.present?.lease ?? 0 == 0 ? "it had a lease" : "it has a lease"
+        }
         guard let past: KeyValue = step.past, let present: KeyValue = step.present else {
             let only: KeyValue? = step.past ?? step.present
-            return excerpt(only?.value ?? [], from: 0) + (only?.lease == 0 ? "" : " with a lease")
+            return excerpt(only?.value ?? [], from: 0)
         }
         let shortest: Int = min(past.value.count, present.value.count)
         var same: Int = 0
         while same < shortest, past.value[same] == present.value[same] { same += 1 }
         let longest: Int = max(past.value.count, present.value.count)
-        if same == longest { return past.lease == 0 ? "loses its lease" : "gets its old lease" }
         // Long values are shown from shortly before their first difference.
         var start: Int = longest <= valueColumns ? 0 : max(0, same - 4)
         while start > 0, UTF8.isContinuation(past.value[start]) { start -= 1 }
