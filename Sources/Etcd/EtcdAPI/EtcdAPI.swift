@@ -13,9 +13,11 @@ public enum EtcdAPI {
     public static let progressNotify: UInt64 = 600_000
 
     /// Puts every service on a router, and Martlet's own `Commit` beside them.
-    public static func register(on router: inout GRPCRouter, store: any Store) {
+    public static func register(
+        on router: inout GRPCRouter, store: any Store, limits: RequestLimits = RequestLimits()
+    ) {
         register(
-            on: &router, AccessControl(store, nil), HeaderSource(store), RequestLimits(),
+            on: &router, AccessControl(store, nil), HeaderSource(store), limits,
             progressNotify)
     }
 

@@ -13,11 +13,16 @@ struct SeedSearch {
     /// So many seeds run twice, to find code that does not do the same each time.
     private static let repeatedSeeds: UInt64 = 3
 
+    /// About as many as 200 seeds take. A limit in real time would make the result vary.
+    private static let shrinkingStepsMax: Int = 1_500_000
+    private static let scratchPrefix: String = "martlet-simulation-"
+
     let settings: StoreSimulation
     let setUp: @Sendable (SimulatedWorld) -> Void
 
     func run(isCancelled: () -> Bool) throws -> SimulationSummary {
         var (summary, hash): (SimulationSummary, TraceHash) = (SimulationSummary(), TraceHash())
+        ScratchDirectory.removeOrphans(prefix: Self.scratchPrefix)
         for seed in settings.seeds {
             if isCancelled() { throw CancellationError() }
             var one: StoreSimulation = settings
@@ -29,7 +34,7 @@ struct SeedSearch {
             {
                 try requireSame(first, try run(one), one)
             }
-            if let failure = first.failure { throw try reported(failure, one) }
+            if let failure = first.failure { throw try reported(failure, one, isCancelled) }
             let outcome: Simulation.Outcome = try first.recording.result.get()
             hash.add(outcome.hash)
             summary.requests += outcome.operations
@@ -52,8 +57,8 @@ struct SeedSearch {
             keptRevisions: one.keptRevisions.map(Int64.init))
         var options = Simulation.Options(seed: one.seeds.lowerBound)
         (options.steering, options.trace) = (try plan.steering(replicas: one.replicas), one.trace)
-        let prefix: String = "martlet-simulation-\(UInt64.random(in: 0 ... .max))"
-        options.scratchDirectory = ScratchDirectory.make(name: prefix)
+        let name: String = "\(Self.scratchPrefix)\(UInt64.random(in: 0 ... .max))-\(getpid())"
+        options.scratchDirectory = ScratchDirectory.make(name: name)
         guard !options.scratchDirectory.isEmpty else {
             throw SimulationFailure.setUp("cannot make a folder in /dev/shm: \(errnoText(errno))")
         }
@@ -92,7 +97,9 @@ struct SeedSearch {
     }
 
     /// The failure with the fewest faults that cause it, and its report.
-    private func reported(_ failure: SimulationFailure, _ one: StoreSimulation) throws
+    private func reported(
+        _ failure: SimulationFailure, _ one: StoreSimulation, _ isCancelled: () -> Bool
+    ) throws
         -> SimulationFailure
     {
         guard failure.kind != .escape else {
@@ -100,18 +107,23 @@ struct SeedSearch {
         }
         // The numbers in a message change with the faults, and its words do not.
         let words: String = failure.message.filter { !$0.isNumber }
-        let smallest: StoreSimulation = one.shrunk(among: settings.seeds) {
-            (try? run($0))?.failure?.message.filter { !$0.isNumber } == words
+        var steps: Int = 0
+        let smallest: StoreSimulation = one.shrunk(among: settings.seeds) { smaller in
+            guard steps < Self.shrinkingStepsMax, !isCancelled(), let tried = try? run(smaller)
+            else { return false }
+            steps += tried.recording.steps
+            return tried.failure?.message.filter { !$0.isNumber } == words
         }
         let shown: Run = try run(smallest, isForReport: true)
         let folder: String = unsafe getenv("TMPDIR").map { unsafe String(cString: $0) } ?? "/tmp"
         let name: String = "seed-\(smallest.seeds.lowerBound)-\(UInt32.random(in: 0 ... .max))"
         let path: String = one.report ?? "\(folder)/martlet-\(name).html"
-        var (message, report): (String, String?) = ((shown.failure ?? failure).message, path)
+        let found: SimulationFailure = shown.failure ?? failure
+        var (message, report): (String, String?) = (found.message, path)
         do { try Files.write(shown.recording.page(command: smallest.sourceText), to: path) } catch {
             (message, report) = (message + "\nthe report was not written: \(error)", nil)
         }
         return SimulationFailure(
-            kind: failure.kind, message: message, replay: smallest, report: report)
+            kind: found.kind, message: message, replay: smallest, report: report)
     }
 }

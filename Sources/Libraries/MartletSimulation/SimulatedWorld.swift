@@ -1,3 +1,4 @@
+import Basics
 @_exported public import MartletStore
 
 /// The processes of one run of a simulation, and what must hold for the store's keys.
@@ -41,7 +42,7 @@ public final class SimulatedWorld {
     /// Adds a condition that must come true within two simulated minutes after the last fault.
     ///
     /// The run ends once all such conditions hold and every process has finished, or once they have
-    /// held for five simulated seconds.
+    /// held for five simulated seconds. In a world without one, every workload must return.
     public func eventually(_ text: String, _ holds: @escaping (StoreState) throws -> Bool) {
         goals.append(Condition(text: text, holds: holds))
     }
@@ -55,12 +56,15 @@ public struct SimulatedStore: KeyValueStore {
     /// How often the process has been started before.
     public let restarts: Int
 
-    /// Throws an error that fails the simulation, unless the condition holds.
-    public func require(_ condition: Bool, _ text: @autoclosure () -> String) throws {
-        if !condition { throw BrokenRequirement(description: "it is not true that \(text())") }
-    }
-}
+    /// Why the seed has failed, if it has.
+    let failure: Locked<String?>
+    let name: String
 
-struct BrokenRequirement: Error, CustomStringConvertible {
-    let description: String
+    /// Unless the condition holds, fails the seed and throws. Catching that error changes nothing.
+    public func require(_ condition: Bool, _ text: @autoclosure () -> String) throws {
+        guard !condition else { return }
+        let message: String = "\(name) fails: it is not true that \(text())"
+        failure.withLock { $0 = $0 ?? message }
+        throw SimulationFailure(kind: .violation, message: message)
+    }
 }

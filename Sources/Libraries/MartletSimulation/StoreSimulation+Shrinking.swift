@@ -9,9 +9,12 @@ extension StoreSimulation {
     /// Whatever is left out changes the timing, so a rare failure keeps faults that it does not
     /// need. Each of those is then tried alone, on other seeds.
     func shrunk(among others: ClosedRange<UInt64>, fails: (Self) -> Bool) -> Self {
-        var calm: Self = self
-        calm.faults = []
-        let smaller: Self = (fails(calm) ? calm : self).withoutNeedlessFaults(fails)
+        var start: Self = self
+        for names in [[], faults.filter { ClientFault(rawValue: $0) != nil }, faults] {
+            start.faults = names
+            if names == faults || fails(start) { break }
+        }
+        let smaller: Self = start.withoutNeedlessFaults(fails)
         guard smaller.faults.count > 1 else { return smaller }
         for seed in others.prefix(Self.loneFaultRunsMax / smaller.faults.count) {
             for fault in smaller.faults {

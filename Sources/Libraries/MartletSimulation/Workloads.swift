@@ -32,7 +32,8 @@ final class Workloads: SimulatedApplication {
     func start(_ process: ClientProcess) {
         let (backend, own) = (ProcessBackend(process), world.processes[process.number])
         let store = SimulatedStore(
-            handle: StoreHandle(backend), copy: own.copy, restarts: process.life)
+            handle: StoreHandle(backend), copy: own.copy, restarts: process.life, failure: failure,
+            name: own.name)
         let task: Task<Void, Never> = Task(executorPreference: backend) { [failure] in
             do {
                 try await own.body(store)
@@ -76,6 +77,13 @@ final class Workloads: SimulatedApplication {
 
     func unmetGoal(_ keys: [KeyValue], revision: Int64) throws(Violation) -> String? {
         for life in lives { try requireConfined(life.backend, hasReadClock: false) }
+        if world.goals.isEmpty {
+            let finished: Set<Int> = Set(
+                lives.map(\.backend.process).filter(\.isFinished).map(\.number))
+            return processNames.indices.first { !finished.contains($0) }.map {
+                "the world has no `eventually`, and \(processNames[$0]) has not returned"
+            }
+        }
         return try firstBroken(of: world.goals, in: StoreState(sorted: keys, revision: revision))
             .map { "\"\($0)\" is still not true" }
     }

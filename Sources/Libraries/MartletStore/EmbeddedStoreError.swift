@@ -39,7 +39,7 @@ public struct EmbeddedStoreError: Error, CustomStringConvertible {
             case .unavailable?, .timeout?, .overloaded?: .unavailable
             default: error is CancellationError ? .cancelled : .failed
             }
-        self = error as? Self ?? Self(code, "\(error)")
+        self = error as? Self ?? Self(code, String("\(error)".trimmingPrefix("etcdserver: ")))
     }
 }
 

@@ -82,6 +82,13 @@ extension StoreHandle {
         return response
     }
 
+    /// For the requests that delete data, but take no condition.
+    func requireNoFence(for request: String) throws(EmbeddedStoreError) {
+        guard !fences.isEmpty else { return }
+        throw EmbeddedStoreError(
+            .invalidArgument, "a lock cannot guard \(request); call it on the store itself")
+    }
+
     /// A request cannot be cancelled, so after the timeout it runs on and its answer is dropped.
     private func answer<Value: Sendable>(
         within timeout: Duration, _ request: @escaping @Sendable () async throws -> Value

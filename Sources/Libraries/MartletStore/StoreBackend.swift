@@ -17,6 +17,9 @@ package protocol StoreBackend: Sendable {
     /// Throws if the store is unavailable for a reason that no retry can remove.
     func requireHope() throws(EmbeddedStoreError)
 
+    /// Returns a function that leaves the server which is in use now, if there are others.
+    func departure() async -> @Sendable () -> Void
+
     /// The time since some moment of this process.
     var now: Duration { get }
 
@@ -60,6 +63,8 @@ extension StoreBackend {
     }
 
     package func requireHope() throws(EmbeddedStoreError) {}
+
+    package func departure() async -> @Sendable () -> Void { {} }
 
     package var now: Duration { .nanoseconds(MonotonicTime.now().nanoseconds) }
 

@@ -27,8 +27,12 @@ public final class StoreClient: KeyValueStore, StoreBackend {
     private static let patienceMilliseconds: UInt64 = 3_000
 
     private let state: Locked<State>
+    /// The channel, if it has several endpoints.
+    private let choice: GRPCChannel?
 
-    init(_ remote: RemoteStore) { state = Locked(State(remote: remote)) }
+    init(_ remote: RemoteStore, choice: GRPCChannel? = nil) {
+        (state, self.choice) = (Locked(State(remote: remote)), choice)
+    }
 
     deinit { close() }
 
@@ -50,7 +54,7 @@ public final class StoreClient: KeyValueStore, StoreBackend {
         let channel = GRPCChannel(
             endpoints: addresses, tls: tls, group: MultiThreadedEventLoopGroup.singleton)
         let remote = RemoteStore(channel: channel, patienceMilliseconds: patienceMilliseconds)
-        let client = StoreClient(remote)
+        let client = StoreClient(remote, choice: addresses.count > 1 ? channel : nil)
         remote.use(try await client.handle.perform { _ in try await remote.version() })
         return client
     }
@@ -66,6 +70,11 @@ public final class StoreClient: KeyValueStore, StoreBackend {
     package func storeForRequest() async throws(EmbeddedStoreError) -> any Store {
         _ = await state.withLock { $0.question }?.result
         return try store()
+    }
+
+    package func departure() async -> @Sendable () -> Void {
+        let connection: HTTPClientConnection? = await choice?.currentConnection()
+        return { connection?.close() }
     }
 
     package func watchStart() throws(EmbeddedStoreError) -> WatchStart {

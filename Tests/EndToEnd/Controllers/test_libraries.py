@@ -76,7 +76,8 @@ class JobQueue(unittest.TestCase):
         cluster.up()
 
         def add(number):
-            cluster.etcdctl("put", f"waiting/{number}", "job")
+            cluster.store("put", "--stdin", input="".join(
+                f"waiting/{each} job\n" for each in range(number)))
             wait_for("the count", lambda: cluster.etcdctl("get", "backlog").out.split()
                      == ["backlog", str(number)])
             return [int(path.read_text())
@@ -84,7 +85,8 @@ class JobQueue(unittest.TestCase):
 
         for pid in add(1):
             os.kill(pid, signal.SIGKILL)
-        pids = add(2)
+        # More than a client's transaction may compare.
+        pids = add(300)
         self.assertTrue(pids)
         cluster.stop()
         wait_for("the plugins end", lambda: all(map(is_gone, pids)))

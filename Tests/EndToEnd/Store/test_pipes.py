@@ -101,8 +101,8 @@ class Pipes(unittest.TestCase):
             self.assertIn("kept", self.shell(f"martlet dump {folder} get word").out)
         start = f"martlet start --data-dir three --restore - --store-port {free_ports(10)}"
         self.addCleanup(run, [MARTLET, "stop", "--data-dir", self.folder / "three"], check=False)
-        refused = self.shell(f"martlet backup save - $D | {start} --runtime process", 1)
-        self.assertIn("nothing is restored: --runtime", refused.err)
+        refused = self.shell(f"martlet backup save - $D | {start} --anonymous-auth=false", 1)
+        self.assertIn("nothing is restored: --anonymous-auth", refused.err)
         self.shell(f"martlet backup save - $D | {start}")
         self.assertEqual(self.shell("martlet store get word --data-dir three").out, "word\nkept\n")
 

@@ -125,6 +125,19 @@ import Testing
         #expect(refused.kind == .violation && refused.message.contains("key is not provided"))
     }
 
+    @Test func `No seed passes because its workload has not got far enough`() async throws {
+        let calm = StoreSimulation(seeds: 1...1, faults: [], faultTime: .zero)
+        let caught = try await failure(of: calm) { try? $0.require(false, "it holds") }
+        #expect(caught.message == "suspect fails: it is not true that it holds")
+        let late = try await failure(of: calm) { store in
+            try await store.clock.sleep(for: .seconds(60))
+            try store.require(false, "it holds")
+        }
+        #expect(late.kind == .violation)
+        let failing = try await failure(of: calm) { try await $0.renew(Lease(id: 5)) }
+        #expect(failing.kind == .noProgress && failing.message.contains("suspect has not returned"))
+    }
+
     @Test func `Bad settings are refused`() async throws {
         let settings = [
             StoreSimulation(faults: ["meteor"]), StoreSimulation(replicas: 8),

@@ -1,6 +1,10 @@
 import Basics
 import Foundation
+import HTTP
 import MartletStore
+import NIOCore
+import NIOPosix
+import TestSupport
 import Testing
 
 extension KeyValueStore {
@@ -26,6 +30,44 @@ extension KeyValueStore {
             #expect(tokens.withLock { $0 == Set($0).sorted() })
             #expect(try await store.count(.prefix("lock/")) == 0)
         }
+    }
+
+    @Test(arguments: Way.all) func `What a lock cannot do is refused`(way: Way) async throws {
+        try await way.with { store in
+            let lease = try await store.grantLease(seconds: 600)
+            let revision = try await store.put("data/1", [])
+            let refusals = try await store.withLock("lock", seconds: 60) { lock in
+                try await lock.store.withLock("inner", seconds: 60) { _ in }
+                return await [
+                    errorCode { try await lock.store.revoke(lease) },
+                    errorCode { try await lock.store.compact(to: revision) },
+                    errorCode { try await store.withLock("data") { _ in } },
+                ]
+            }
+            #expect(refusals == [.invalidArgument, .invalidArgument, .invalidArgument])
+            #expect(try await store.count(.prefix("")) == 1)
+        }
+    }
+
+    @Test func `A lock outlasts a server that hangs`() async throws {
+        let store = try KeyspaceStore()
+        defer { store.close() }
+        let (own, hang) = (MultiThreadedEventLoopGroup(numberOfThreads: 1), Locked(true))
+        let servers = try await [Way.serve(store, on: own), Way.serve(store)]
+        let client = try await StoreClient.connect(
+            servers.map { "127.0.0.1:\($0.port)" }, security: .plaintext)
+        let code = await errorCode {
+            try await client.withLock("lock", seconds: 9) { lock in
+                own.next().execute { while hang.withLock({ $0 }) { usleep(10_000) } }
+                defer { hang.withLock { $0 = false } }
+                try await client.clock.sleep(for: .seconds(10))
+                try await lock.store.put("k", [])
+            }
+        }
+        #expect(code == nil)
+        client.close()
+        for server in servers { await server.stop() }
+        try await own.shutdownGracefully()
     }
 
     @Test(arguments: Way.all) func `A waiter that gives up leaves the queue`(way: Way) async throws

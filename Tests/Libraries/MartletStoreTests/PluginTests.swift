@@ -24,6 +24,19 @@ private struct Closures: KeyReconciler {
         decision.put("out/" + name, source.value)
     }
 
+    @Test func `A name whose election would be watched is refused`() async throws {
+        struct Idle: KeyReconciler {
+            let watched: [Keys]
+            func subjects(of change: Revision.Change) -> [Int] { [] }
+            func reconcile(_ subject: Int, _ decision: inout Decision) {}
+        }
+        let store = try MemoryStore()
+        for keys: Keys in [.prefix("jobs/"), .prefix(""), "jobs/1", .from("jobs/5", to: "k")] {
+            let code = await errorCode { try await store.run(Idle(watched: [keys]), name: "jobs") }
+            #expect(code == .invalidArgument)
+        }
+    }
+
     @Test(arguments: Way.all) func `A plugin catches up, follows, and comes to rest`(way: Way)
         async throws
     {

@@ -9,6 +9,22 @@ import Testing
         var name: String
     }
 
+    @Test(arguments: Way.all) func `An empty range has no keys`(way: Way) async throws {
+        try await way.with { store in
+            for key: [UInt8] in [[0], [1], [97], [98]] { try await store.put(key, []) }
+            for (start, end): ([UInt8], [UInt8]) in [([97], []), ([97], [0]), ([], [0]), ([], [])] {
+                #expect(try await store.count(.from(start, to: end)) == 0)
+                try await store.delete(.from(start, to: end))
+                try await store.transaction { $0.delete(.from(start, to: end)) }
+            }
+            try await store.transaction { work in
+                work.delete(.from([0], to: [1]))
+                work.put([0], [])
+            }
+            #expect(try await store.count(.prefix("")) == 4)
+        }
+    }
+
     @Test(arguments: Way.all) func `Keys, conditions and leases work alike`(way: Way) async throws {
         try await way.with { store in
             let first = try await store.put("a", "1".utf8)

@@ -64,9 +64,11 @@ enum Way: CaseIterable {
         try await Self.connect(to: ports[0], body)
     }
 
-    static func serve(_ store: KeyspaceStore, port: Int = 0) async throws -> HTTPServer {
+    static func serve(
+        _ store: KeyspaceStore, port: Int = 0, on group: MultiThreadedEventLoopGroup = .singleton
+    ) async throws -> HTTPServer {
         try await HTTPServer.start(
-            host: "127.0.0.1", port: port, group: MultiThreadedEventLoopGroup.singleton,
+            host: "127.0.0.1", port: port, group: group,
             handler: EtcdAPI.handler(store: store))
     }
 

@@ -14,7 +14,7 @@ package final class ClientProcess: @unchecked Sendable {
 
     var isRunning: Bool = false
     /// Its code has returned, so it is not started again.
-    private(set) var isFinished: Bool = false
+    package private(set) var isFinished: Bool = false
     var pausedUntil: UInt64 = 0
     var isolatedUntil: UInt64 = 0
     /// The replica that it asks, until that fails it.

@@ -135,7 +135,7 @@ enum HistoryJSON {
         }
     }
 
-    private static func of(_ item: KeyValue) -> JSON {
+    static func of(_ item: KeyValue) -> JSON {
         [
             "key": .text(item.key), "value": .text(item.value),
             "createRevision": .integer(item.createRevision),

@@ -21,6 +21,8 @@ public struct Recording {
         result = Result { () throws(Violation) in try world.run() }
     }
 
+    package var steps: Int { world.steps }
+
     /// Each request of an application. Two runs of one seed must have the same.
     package var requestLines: [String] { world.operations.indices.map(world.requestLine) }
 
@@ -35,7 +37,11 @@ public struct Recording {
         run["steps"] = .number(world.steps)
         run["end"] = .number(world.now)
         run["timeline"] = world.timeline?.json
-        run["processes"] = world.guest.map { .list($0.plan.application.processNames, JSON.string) }
+        if let plan: ApplicationPlan = world.guest?.plan {
+            run["processes"] = .list(plan.application.processNames, JSON.string)
+            run["keys"] = .list(Array(world.committed.model.items.prefix(300)), HistoryJSON.of)
+            run["settings"] = nil
+        }
         switch result {
         case .success(let outcome): run["undecided"] = .bool(outcome.undecided > 0)
         case .failure(let violation): run["violation"] = violation.json

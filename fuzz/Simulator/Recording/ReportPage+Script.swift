@@ -66,10 +66,14 @@ extension ReportPage {
             .filter(Boolean).join(" ");
         }
 
-        function answerText({ response, outcome, error }) {
-          if (!response) return `${outcome}: ${error ?? "no answer"}`;
+        function answerText({ response, outcome, error, applied }) {
+          if (!response) {
+            return `${outcome}: ${error ?? "no answer"}${applied ? ", but it took effect" : ""}`;
+          }
           if (!response.revision) return response.error ?? "ok";
           return `revision ${response.revision}`
+            + (run.processes && response.kvs?.length === 1
+              ? `, value ${short(response.kvs[0].value).slice(0, 60)}` : "")
             + (response.succeeded === false ? ", comparison failed" : "");
         }
 
@@ -341,6 +345,14 @@ extension ReportPage {
           const stop = run.violation.kind === "liveness" && phases.at(-1).time;
           views.unshift(stop ? ["Violation", stop - 3e6, stop + 9e6]
             : ["Violation", lostWrite ? lostWrite.time - 5e5 : brokenAt - 2e6, brokenAt + 5e5]);
+        }
+        if (run.processes) {
+          // The cause of an application's failure is often long before it.
+          views.unshift(...views.splice(views.findIndex(([name]) => name === "Whole run"), 1));
+          [$("#drawn").hidden, $("#keys").hidden] = [true, false];
+          $("#keys table").append(row("th", ["key", "value", "created", "written"]),
+            ...run.keys.map(kv =>
+              row("td", [kv.key, kv.value.slice(0, 200), kv.createRevision, kv.modRevision])));
         }
         if (run.path) {
           document.title = $("h1").textContent = "raft-fuzz, exhaustive search";

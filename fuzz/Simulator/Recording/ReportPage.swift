@@ -36,6 +36,7 @@ enum ReportPage {
           <div id="legend"></div>
         </section>
         <section id="details" aria-live="polite" hidden><h2></h2><pre></pre></section>
+        <section id="keys" hidden><h2>The first 300 keys at the end</h2><table></table></section>
         <section id="replicas"><h2></h2><table></table></section>
         <div class="columns">
           <section id="events"><h2></h2><div><table></table></div></section>

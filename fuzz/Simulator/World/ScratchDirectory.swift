@@ -14,7 +14,8 @@ public enum ScratchDirectory {
     /// A process in another PID namespace looks dead too, so a directory must also be an hour old.
     public static func removeOrphans(prefix: String) {
         for name in names(in: "/dev/shm") where name.hasPrefix(prefix) {
-            guard let process = pid_t(name.dropFirst(prefix.count)), kill(process, 0) != 0 else {
+            let id: Substring? = name.dropFirst(prefix.count).split(separator: "-").last
+            guard let process = id.flatMap({ pid_t($0) }), kill(process, 0) != 0 else {
                 continue
             }
             let path: String = "/dev/shm/" + name

@@ -98,6 +98,10 @@ extension KeyRange {
         }
     }
 
+    func overlaps(_ other: KeyRange) -> Bool {
+        contains(other.start) && !other.isEmpty || other.contains(start) && !isEmpty
+    }
+
     fileprivate func covers(_ other: KeyRange) -> Bool {
         guard !isOrderedBefore(other.start, start) else { return false }
         guard let bound else { return true }

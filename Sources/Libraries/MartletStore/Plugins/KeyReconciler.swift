@@ -1,3 +1,6 @@
+import PluginCore
+import Store
+
 /// The logic of a plugin on plain keys: it says what a change concerns, and what should be written
 /// about that. Both functions work on keys in memory, and must do no IO.
 ///
@@ -37,22 +40,32 @@ extension KeyValueStore {
     /// It outlasts failures of the store and the loss of the leadership, and throws only if the
     /// store is closed, has failed, or refuses the client.
     ///
-    /// - Parameter log: gets a line for each change of leadership and each failed reconcile.
+    /// - Parameters:
+    ///   - name: the election uses all keys below `NAME/`, so none of them may be watched.
+    ///   - log: gets a line for each change of leadership and each failed reconcile. Without one, the
+    ///     failed reconciles go to standard error.
     public func run(
         _ reconciler: some KeyReconciler, name: String,
-        log: @escaping @Sendable (String) -> Void = { _ in }
+        log: (@Sendable (String) -> Void)? = nil
     ) async throws {
         guard !name.isEmpty, !reconciler.watched.isEmpty else {
             throw EmbeddedStoreError(.invalidArgument, "a plugin needs a name and keys to watch")
         }
+        let claims: KeyRange = Keys.prefix(name + "/").range
+        guard !reconciler.watched.contains(where: { $0.range.overlaps(claims) }) else {
+            throw EmbeddedStoreError(
+                .invalidArgument, "the plugin watches keys below \(name)/, which its election needs"
+            )
+        }
+        let report: @Sendable (String) -> Void = log ?? PluginLink.log
         while !Task.isCancelled {
             do {
                 try await withLeadership(of: name, value: [], seconds: 5) { lock in
-                    log("\(name): leads")
-                    try await PluginTerm(reconciler, lock) { log("\(name): \($0)") }.run()
+                    log?("\(name): leads")
+                    try await PluginTerm(reconciler, lock) { report("\(name): \($0)") }.run()
                 }
             } catch let error as EmbeddedStoreError where error.isPassing {
-                log("\(name): \(error)")
+                log?("\(name): \(error)")
                 try? await clock.sleep(for: .milliseconds(200))
             } catch {
                 if !Task.isCancelled { throw error }

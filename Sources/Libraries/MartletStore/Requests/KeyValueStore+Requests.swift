@@ -87,11 +87,13 @@ extension KeyValueStore {
 
     /// Ends the lease and deletes its keys.
     public func revoke(_ lease: Lease) async throws(EmbeddedStoreError) {
+        try handle.requireNoFence(for: "revoke")
         _ = try await handle.perform { try await $0.leaseRevoke(id: lease.id) }
     }
 
     /// Discards the history before a revision. See also `keptRevisions` of `open`.
     public func compact(to revision: Int64) async throws(EmbeddedStoreError) {
+        try handle.requireNoFence(for: "compact")
         _ = try await handle.perform { try await $0.compact(to: revision) }
     }
 

@@ -47,7 +47,10 @@ public struct Entry: Sendable, Hashable {
 public struct Keys: Sendable, ExpressibleByStringInterpolation {
     let range: KeyRange
 
-    init(_ range: KeyRange) { self.range = range }
+    /// All empty ranges become one, because etcd's API gives the two lowest ends other meanings.
+    init(_ range: KeyRange) {
+        self.range = range.isEmpty ? KeyRange(start: [1], end: .before([1])) : range
+    }
 
     public init(stringLiteral key: String) { self = .key(key) }
 

@@ -6,7 +6,8 @@ import Store
 /// A process can be paused until its lock has passed to another, and cannot know that when it goes
 /// on. So write through `store`, and give `fencingToken` to every other system that you change.
 public struct HeldLock: Sendable {
-    /// The store, where every write throws `lockLost` and does nothing once the lock is gone.
+    /// The store, where every write throws `lockLost` and does nothing once the lock is gone. It
+    /// refuses `revoke` and `compact`, which cannot be guarded.
     public let store: StoreHandle
     /// Each later holder of the lock gets a higher number. A system that refuses numbers below the
     /// highest that it has seen is safe from earlier holders.
@@ -93,7 +94,15 @@ struct LockQueue: Sendable {
             () throws(EmbeddedStoreError) in
             try await store.read(request)
         }
-        return response.keyValues.first.map { ($0.key, response.revision) }
+        guard let claim: KeyValue = response.keyValues.first else { return nil }
+        guard claim.lease != 0 else {
+            let key: String = Entry(claim).key.debugDescription
+            throw EmbeddedStoreError(
+                .invalidArgument,
+                "the lock would wait for ever behind the key \(key);"
+                    + " choose a name with no data below it")
+        }
+        return (claim.key, response.revision)
     }
 
     /// Also returns if the changes are compacted, because the caller looks again anyway.

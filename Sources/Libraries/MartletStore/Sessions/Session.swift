@@ -27,7 +27,7 @@ extension KeyValueStore {
             { try await body(lease) },
             whileHolding: { try await store.keepAlive(lease, ttl: ttl, since: sent) }, else: lost)
         // If this fails, the lease expires by itself.
-        try? await store.withTimeout(ttl).revoke(lease)
+        _ = try? await store.withTimeout(ttl).perform { try await $0.leaseRevoke(id: lease.id) }
         return try result.get()
     }
 }
@@ -44,12 +44,15 @@ extension StoreHandle {
             let sent: StoreClock.Instant = clock.now
             let left: Duration = ttl - renewed.duration(to: sent)
             guard left > .zero else { return }
+            let leaveServer: @Sendable () -> Void = await backend.departure()
             do throws(EmbeddedStoreError) {
                 try await withTimeout(min(ttl / 3, left)).renew(lease)
                 renewed = sent
             } catch {
                 if error.code == .leaseNotFound { return }
                 guard error.code == .unavailable else { throw error }
+                // The connection would notice a server that hangs only after the lease has ended.
+                leaveServer()
                 await backend.pauseBeforeRetry()
             }
         }

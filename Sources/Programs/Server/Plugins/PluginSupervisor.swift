@@ -104,7 +104,9 @@ struct PluginSupervisor: Sendable {
         let socket = try PluginSocket(fallback: directory.path)
         defer { socket.remove() }
         var router = GRPCRouter()
-        EtcdAPI.register(on: &router, store: store)
+        // A plugin on plain keys compares every key that it has read.
+        let limits = RequestLimits(operationsMax: Limits.transactionOperationsCeiling)
+        EtcdAPI.register(on: &router, store: store, limits: limits)
         let server: HTTPServer = try await HTTPServer.start(
             host: "", port: 0, unixPath: socket.listenPath, group: group,
             handler: api?.pluginHandler(store: router) ?? router)
