@@ -13,8 +13,8 @@ let hot: [String] = words(
         + "RemoteStore Backup EtcdMessages EtcdAPI Simulator Catalogue BackupPlanner"
         + " BackupPlannerTests Watchdog KeyspaceInspection store-bench")
 
-/// A simulation spends its time in these, so they are also optimized in the debug build of a package
-/// that depends on this one.
+/// A simulation spends its time in these, so they are also optimized in the debug build of a
+/// package that depends on this one.
 let simulated: [String] = words(
     "Basics Store Raft LMDB WriteAheadLog Keyspace ReplicaCore Simulator")
 
@@ -520,7 +520,7 @@ let unitTests: [Target] = [
     tests("LMDB", "LMDB"),
     tests("Maintenance", "Maintenance TestSupport"),
     tests("ManifestFolder", "ManifestFolder"),
-    tests("MartletStore", "EtcdAPI MartletSimulation PKI TestSupport NIOPosix"),
+    tests("MartletStore", "EtcdAPI MartletSimulation PKI TestSupport NIOCore NIOPosix"),
     tests("MartletSimulation", "MartletSimulation"),
     tests("PluginCore", "PluginCore"),
     tests("ResticRepair", "ResticRepair"),

@@ -138,6 +138,17 @@ import Testing
         #expect(failing.kind == .noProgress && failing.message.contains("suspect has not returned"))
     }
 
+    @Test func `No request fails once the faults have ended`() async throws {
+        let faults = ["lostAnswer", "lateRequest", "killClient"]
+        try await StoreSimulation(seeds: 1...20, faults: faults, faultTime: .zero).run { world in
+            world.workload("patient") { store in
+                try store.require(store.restarts == 0, "nothing has failed")
+                try await store.clock.sleep(for: .seconds(3))
+                for _ in 0..<50 { try await store.put("k", []) }
+            }
+        }
+    }
+
     @Test func `Bad settings are refused`() async throws {
         let settings = [
             StoreSimulation(faults: ["meteor"]), StoreSimulation(replicas: 8),

@@ -32,6 +32,7 @@ extension Simulation {
         while now / 1000 < guest.plan.faultMilliseconds, !areAllFinished { try step() }
         try endFaults()
         network.heal()
+        guest.draws.stop()
         timeline?.phases.append((now, "healed"))
         trace("the faults end")
         let begin: UInt64 = max(now, guest.disturbedUntil)

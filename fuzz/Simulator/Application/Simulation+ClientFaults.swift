@@ -37,6 +37,8 @@ struct ClientFaultDraws {
         return streams[name, default: SeededRandom(seed: origin.value)].next() % bound
     }
 
+    mutating func stop() { rates = [:] }
+
     mutating func strikes(_ fault: ClientFault, _ process: ClientProcess) -> Bool {
         rates[fault].map { below(10_000, fault, process) < $0 } ?? false
     }
@@ -56,7 +58,7 @@ extension Simulation {
 
     /// Also reaches a process that only watches.
     func disturbNowAndThen(with fault: ClientFault, _ guest: ApplicationState) {
-        guard guest.draws.rates[fault] != nil, !isHealed else { return }
+        guard guest.draws.rates[fault] != nil else { return }
         later(at: now + guest.draws.below(8 * Self.second, fault, nil)) { [unowned self] in
             let victim: UInt64 = guest.draws.below(UInt64(guest.processes.count), fault, nil)
             disturb(guest.processes[Int(victim)], with: fault)

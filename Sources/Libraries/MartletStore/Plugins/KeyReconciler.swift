@@ -42,8 +42,8 @@ extension KeyValueStore {
     ///
     /// - Parameters:
     ///   - name: the election uses all keys below `NAME/`, so none of them may be watched.
-    ///   - log: gets a line for each change of leadership and each failed reconcile. Without one, the
-    ///     failed reconciles go to standard error.
+    ///   - log: gets a line for each change of leadership and each failed reconcile. Without one,
+    ///     the failed reconciles go to standard error.
     public func run(
         _ reconciler: some KeyReconciler, name: String,
         log: (@Sendable (String) -> Void)? = nil
