@@ -2,6 +2,7 @@ import Basics
 import Documents
 import Kinds
 import Objects
+import PluginCore
 import Reconciling
 import Store
 import Testing
@@ -11,7 +12,7 @@ struct TestCluster {
     var engine = TestEngine()
     var view: ClusterView
     var reconcilers: [any Reconciler]
-    var queue = WorkQueue<WorkKey>()
+    var queue = PluginCore.WorkQueue<WorkKey>()
     var now = WallTime(seconds: 1_800_000_000)
     var random = SeededRandom(seed: 7)
     /// Events in order, as `Reason message`.
