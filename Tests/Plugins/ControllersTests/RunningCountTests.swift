@@ -3,6 +3,7 @@ import Controllers
 import Documents
 import Kinds
 import Objects
+import PluginCore
 import PluginParameters
 import Reconciling
 import Store

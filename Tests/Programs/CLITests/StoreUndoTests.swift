@@ -106,7 +106,7 @@ struct UndoTextTests {
     }
 
     @Test func aTimeInAGapOfTheRecordIsRefused() throws {
-        let times = [0, 60, 61].map { WallTime(milliseconds: 1_800_000_000_000 + 1000 * $0) }
+        let times = [0, 60, 61].map { WallTime(microseconds: 1_000_000 * (1_800_000_000 + $0)) }
         let before = RevisionTimes.Sighting(revision: 4, time: times[0])
         let error = #expect(throws: HostError.self) {
             try UndoText.exactness(of: times[1], before, .init(revision: 9, time: times[2]))
