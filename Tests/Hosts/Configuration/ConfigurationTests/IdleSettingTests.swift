@@ -72,22 +72,25 @@ struct IdleSettingTests {
 
     @Test func aStoreNeedsNoFlagToBeOne() throws {
         let store = directory(last: [])
-        #expect(try resolve("up plugin=/p", stored: store).idleSettings.map(\.isRefused) == [true])
-        #expect(try resolve("up plugin=/p no-store-only", stored: store).idleSettings == [])
-        let restoring = try resolve("up restore=/f plugin=/p")
+        #expect(
+            try resolve("up audit-log-path=/p", stored: store).idleSettings.map(\.isRefused) == [
+                true
+            ])
+        #expect(try resolve("up audit-log-path=/p no-store-only", stored: store).idleSettings == [])
+        let restoring = try resolve("up restore=/f audit-log-path=/p")
         #expect(restoring.idleSettings == [])
-        #expect(restoring.specification.local?.settingForKubernetes == "plugin")
+        #expect(restoring.specification.local?.settingForKubernetes == "audit-log-path")
     }
 
     @Test func whatTheLastStartHadStillStarts() throws {
-        let store = directory(last: ["--store-only", "--plugin=/p", "--config=/c"])
+        let store = directory(last: ["--store-only", "--audit-log-path=/p", "--config=/c"])
         func refusals(_ line: String, config: [GivenFlag] = []) throws -> [Bool] {
             try resolve(line, config: config, stored: store, repeats: line == "start")
                 .idleSettings.map(\.isRefused)
         }
         #expect(try refusals("start") == [false])
-        #expect(try refusals("up store-only plugin=/p") == [false])
-        #expect(try refusals("up store-only plugin=/other") == [true])
+        #expect(try refusals("up store-only audit-log-path=/p") == [false])
+        #expect(try refusals("up store-only audit-log-path=/other") == [true])
         #expect(try refusals("up config=/c", config: ["--secrets-encryption"]) == [false])
         #expect(try refusals("up config=/new", config: ["--secrets-encryption"]) == [true])
     }
