@@ -1,8 +1,8 @@
 import Simulator
 
 extension StoreSimulation {
-    /// The runs that are spent on looking for one fault that is enough.
-    private static let loneFaultRunsMax: Int = 300
+    /// The runs that are spent on looking for one fault that is enough, for each of two groups.
+    private static let loneFaultRunsMax: Int = 150
 
     /// Settings with fewer faults and less time under which the simulation still fails.
     ///
@@ -16,11 +16,17 @@ extension StoreSimulation {
         }
         let smaller: Self = start.withoutNeedlessFaults(fails)
         guard smaller.faults.count > 1 else { return smaller }
-        for seed in others.prefix(Self.loneFaultRunsMax / smaller.faults.count) {
-            for fault in smaller.faults {
-                var lone: Self = self
-                (lone.seeds, lone.faults) = (seed...seed, [fault])
-                if fails(lone) { return lone.withoutNeedlessFaults(fails) }
+        // The processes' own faults come first, because they are behind most failures.
+        for ofClients in [true, false] {
+            let suspects: [String] = smaller.faults.filter {
+                (ClientFault(rawValue: $0) != nil) == ofClients
+            }
+            for seed in others.prefix(Self.loneFaultRunsMax / max(1, suspects.count)) {
+                for fault in suspects {
+                    var lone: Self = self
+                    (lone.seeds, lone.faults) = (seed...seed, [fault])
+                    if fails(lone) { return lone.withoutNeedlessFaults(fails) }
+                }
             }
         }
         return smaller
