@@ -20,6 +20,7 @@ extension RangeRequest: ProtobufEncodable, ProtobufDecodable {
         writer.write(12, minCreateRevision)
         writer.write(13, maxCreateRevision)
         writer.write(7001, Int64(bytesMax))
+        writer.write(7002, skipsCount)
     }
 
     public init(from reader: inout ProtobufReader) throws(DecodingFailure) {
@@ -42,6 +43,7 @@ extension RangeRequest: ProtobufEncodable, ProtobufDecodable {
             case 12: minCreateRevision = try reader.signed()
             case 13: maxCreateRevision = try reader.signed()
             case 7001: bytesMax = Int(clamping: try reader.signed())
+            case 7002: skipsCount = try reader.bool()
             default: try reader.skip()
             }
         }

@@ -23,6 +23,9 @@ public struct RangeRequest: Sendable, Hashable {
     /// With a `limit` and in key order, the response also ends after the key with which it reaches
     /// about this many bytes; 0 for no bound. etcd does not know it: see `RangePages`.
     package var bytesMax: Int = 0
+    /// The response's `count` may be wrong, so the keys beyond the `limit` need no visit. etcd does
+    /// not know it.
+    package var skipsCount: Bool = false
 
     public init(_ range: KeyRange, limit: Int64 = 0, revision: Int64 = 0) {
         self.range = range

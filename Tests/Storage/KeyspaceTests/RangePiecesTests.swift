@@ -51,6 +51,27 @@ import Testing
         }
     }
 
+    @Test func `A page without its count has the same keys, and spoils no later count`() throws {
+        try fill(40)
+        try fixture.delete("k1007")
+        var random = SeededRandom(seed: 1)
+        for _ in 0..<200 {
+            let range = KeyRange(start: Bytes("k\(1000 + random.below(42))".utf8), end: .unbounded)
+            let plain = RangeRequest(
+                range, limit: Int64(random.below(12)), revision: Int64(random.below(42)))
+            var quick = plain
+            quick.skipsCount = true
+            let found = try fixture.keyspace.range(quick).get()
+            let expected = try fixture.keyspace.range(plain).get()
+            #expect(found.keyValues == expected.keyValues && found.more == expected.more)
+            let whole = fixture.keyspace.range(RangeRequest(range, revision: plain.revision))
+            #expect(try expected.count == Int64(whole.get().keyValues.count))
+            // Two keys still fit into a whole answer.
+            guard expected.keyValues.count > 2 else { continue }
+            #expect(try all(pieces(quick)) == expected.keyValues)
+        }
+    }
+
     @Test func `Pieces together are the whole answer, whatever is asked for`() throws {
         try fill(40)
         for number in stride(from: 0, to: 40, by: 3) { try fixture.put("k\(1000 + number)", "w") }

@@ -24,6 +24,7 @@ extension KeyValueStore {
             throw EmbeddedStoreError(.invalidArgument, "limit and revision must be positive")
         }
         var request = RangeRequest(keys.range, limit: Int64(limit ?? 0), revision: revision ?? 0)
+        request.skipsCount = true
         if reversed { request.sortOrder = .descending }
         return Page(try await handle.read(request), request)
     }

@@ -21,6 +21,7 @@ extension Keyspace {
         if request.bytesMax > 0, request.limit > 0, request.isInKeyOrder {
             bounds.pageBytes = request.bytesMax
         }
+        if request.skipsCount { return try view.select(request, bounds, at: revision, count: 0) }
         let selection = try view.select(
             request, bounds, at: revision, count: pageCounts.count(of: request, at: revision))
         pageCounts.note(selection, at: revision)
