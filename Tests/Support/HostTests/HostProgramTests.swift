@@ -52,11 +52,16 @@ import Testing
         let file = "/tmp/martlet-late-\(UInt64.random(in: .min ... .max))"
         defer { Files.remove(file) }
         let script = "trap '' TERM; sleep 600 & echo $$ $! >\"$0\"; wait"
-        let error = await #expect(throws: HostError.self) {
-            try await HostProgram.run("sh", ["-c", script, file], within: .seconds(2))
+        var pids: [Substring] = []
+        // On a busy machine, the shell can be killed before it has written the file.
+        for seconds in [2, 8, 32] where pids.isEmpty {
+            let error = await #expect(throws: HostError.self) {
+                try await HostProgram.run("sh", ["-c", script, file], within: .seconds(seconds))
+            }
+            #expect(error?.message == "sh did not finish within \(seconds) s and was killed")
+            pids = try (Files.readTextIfPresent(file) ?? "").split { $0.isWhitespace }
         }
-        #expect(error?.message == "sh did not finish within 2 s and was killed")
-        let pids = try #require(try Files.readTextIfPresent(file)).split { $0.isWhitespace }
+        try #require(pids.count == 2)
         // The orphan is not this process's to reap.
         while Files.exists("/proc/\(pids[0])")
             || Files.kernelText("/proc/\(pids[1])/stat")?.contains(") Z ") == false
