@@ -7,7 +7,7 @@ extension AdmissionChain {
         chain.mutators = [
             NamespaceLifecycle(), LimitRanger(), ServiceAccountAdmission(), PodPriority(),
             DefaultTolerations(), RuntimeClassAdmission(), DefaultClasses(), StorageProtection(),
-            PodTopologyLabels(), PodConfinement(), PodStatusRules(),
+            PodTopologyLabels(), PodConfinement(), PodStatusRules(), CopyNamespaces(),
         ]
         chain.validators = [
             PodStatusRules(), NodeRestriction(), LimitRanger(), SecretReferences(), PodSecurity(),

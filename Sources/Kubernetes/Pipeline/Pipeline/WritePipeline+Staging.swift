@@ -62,11 +62,17 @@ extension WritePipeline {
 
     /// Admits the deletion of `old` and a create under its name as one write. The finalizers of
     /// `old` are not waited for.
+    ///
+    /// - Parameter keepsStatus: whether the create is that of `stage(withStatus:_:_:)`.
     public func stage(
-        _ new: Object, replacing old: Object, _ options: WriteOptions, _ session: AdmissionSession
+        _ new: Object, replacing old: Object, keepsStatus: Bool = false, _ options: WriteOptions,
+        _ session: AdmissionSession
     ) async throws(APIError) -> AdmittedWrite {
         let deletion: AdmissionRequest = try await reviewDelete(old, options, session)
-        var write: AdmittedWrite = try await stage(new, over: nil, uid: new.uid, options, session)
+        var write: AdmittedWrite =
+            keepsStatus
+            ? try await stage(withStatus: new, options, session)
+            : try await stage(new, over: nil, uid: new.uid, options, session)
         write.guards[0] = .modRevision(key: write.key, equals: old.revision)
         write.guards += deletion.guards
         return write

@@ -199,9 +199,11 @@ package struct BackupPlanner: Sendable {
         // more.
         guard age >= Self.firstRetrySeconds << min(lacking.repeats, 20) else { return false }
         let nodes = short.filter { $0.verdict == .missing }.compactMap(\.record.place?.node)
-        guard isTorn && lacking.repeats == 0 || !situation.readyNodes.isDisjoint(with: nodes) else {
-            return false
-        }
+        let hasWoken: Bool = short.contains { $0.text.contains(VolumeOutcome.wokenVolume) }
+        guard
+            isTorn && (lacking.repeats == 0 || hasWoken)
+                || !situation.readyNodes.isDisjoint(with: nodes)
+        else { return false }
         retrying = last.id
         return true
     }

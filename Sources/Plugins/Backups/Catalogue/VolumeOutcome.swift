@@ -28,6 +28,8 @@ package struct VolumeOutcome: Codable, Sendable, Hashable {
     package static let copiedApart: String = "its pod's other volumes were copied earlier"
     /// Begins a problem, which goes on to name the writer.
     package static let unpausedWriter: String = "a writer could not be paused"
+    /// As when its pod starts during a backup. Unlike the other causes, this one passes by itself.
+    package static let wokenVolume: String = "an idle volume was written during the backup"
 
     package var state: State
     /// What went wrong or falls short of what was asked; always set if the data is missing.

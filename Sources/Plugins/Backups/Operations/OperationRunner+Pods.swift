@@ -95,7 +95,16 @@ extension OperationRunner {
             }
             operation.pods.removeAll { $0 == pod }
         }
-        return operation.pods.isEmpty ? .next(.discard) : .waiting
+        guard let first: NotedPod = operation.pods.first else { return .next(.discard) }
+        let line: String =
+            "pod/\(first.name) has not stopped, so it cannot start again; if its node is lost, run"
+            + " `martlet node remove NAME`"
+        if secondsInStep >= first.graceSeconds.saturatingAdd(Self.stopSeconds),
+            !operation.log.contains(line)
+        {
+            operation.log.append(line)
+        }
+        return .waiting
     }
 
     private func create(_ pod: Object) async throws {

@@ -76,7 +76,7 @@ struct NamespaceCopy {
         try copyApart(torn, users, because: cause ?? "a volume changed in the pause", emit: emit)
         for (names, sent) in woken {
             try copier.copyAtOneInstant([names], sent: sent, check: check) {
-                try emit(mark($0, skew: "an idle volume was written during the backup"))
+                try emit(mark($0, skew: VolumeOutcome.wokenVolume))
             }
         }
         return true

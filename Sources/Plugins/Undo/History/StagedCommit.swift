@@ -90,13 +90,15 @@ final class StagedCommit {
         }
     }
 
-    func replace(_ old: Object, with new: Object) async throws(APIError) {
+    func replace(_ old: Object, with new: Object, keepsStatus: Bool = false) async throws(APIError)
+    {
         try await request.caller.require("delete", ObjectName(old))
         request.touched?.add("delete", ObjectName(old))
         var options: WriteOptions = options
         options.isApply = true
         try await admit("create", new, over: old, options) { options throws(APIError) in
-            try await request.pipeline.stage(new, replacing: old, options, session)
+            try await request.pipeline.stage(
+                new, replacing: old, keepsStatus: keepsStatus, options, session)
         }
     }
 

@@ -32,6 +32,8 @@ package struct Rewind: Sendable {
     package var allowsMissingData: Bool = false
     /// By claim: the volume that it gets in place of its earlier one. Each must be a subject.
     package var newVolumes: [ObjectName: NewVolume] = [:]
+    /// Whether the subjects are copies under new names, which were never deleted.
+    package var isCopy: Bool = false
     /// Living objects that lost this link to an owner when it was deleted.
     package var orphans: [(object: Object, owner: ObjectName, link: OwnerReference)] = []
 

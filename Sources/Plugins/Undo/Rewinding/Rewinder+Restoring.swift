@@ -145,6 +145,7 @@ extension Rewinder {
         if object.kind == .pod {
             if !object.namesItsNode { object.asPod.spec.nodeName = "" }
             object.asPod.spec.ephemeralContainers = []
+            guard !rewind.isCopy else { return }
             outcome.notes.append(
                 "\(name) starts again; its logs and local files cannot be restored")
         } else if object.kind == .job {
@@ -157,7 +158,7 @@ extension Rewinder {
             }
             let lost: String = "data that was deleted with the volume cannot be restored"
             outcome.notes.append("\(name): \(Self.goesToTrash(object) ? Self.trashNote : lost)")
-        } else if object.kind == .serviceAccount {
+        } else if object.kind == .serviceAccount, !rewind.isCopy {
             outcome.notes.append("service account tokens issued before the deletion stay invalid")
         } else if object.kind == .clusterRole, object.name.hasPrefix("martlet:access:") {
             outcome.notes.append(

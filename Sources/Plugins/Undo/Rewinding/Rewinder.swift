@@ -121,9 +121,10 @@ final class Rewinder {
             return outcome.leaveOut(subject.name, "it is excluded")
         }
         if rewind.newVolumes[subject.name] != nil { return swapVolume(of: subject) }
-        if let now: Object = subject.now, let whole: Subject = secretOfRestoredData(subject) {
+        if let now: Object = subject.now, let whole: Subject = valuesOfRestoredData(subject) {
             return revert(whole, now)
         }
+        if rewindJobWithData(subject) { return }
         switch subject.role {
         case .state: considerState(subject)
         case .action(let end, let deletes): considerAction(subject, end: end, deletes: deletes)

@@ -12,7 +12,8 @@ import VolumeCopies
 ///
 /// A claim whose copy waits for such a host gets a volume of a new name, which the host lacks and
 /// therefore fetches. The old volume is released, so the host moves its data to the trash. Its
-/// pods get new UIDs, so it stops those that it runs.
+/// pods get new UIDs, so it stops those that it runs. A claim of the same namespace that had no
+/// data yet gets a volume of another name too, and so starts empty.
 package struct SurvivingHosts {
     private static let holdKey: String = "martlet.io/swap-hold"
     private static let supersededKey: String = "martlet.io/superseded"
@@ -37,23 +38,38 @@ package struct SurvivingHosts {
         ) { $1 }
         var claims: [Bytes: Object] = [:]
         var own: [(namespace: String, volume: Object)] = []
-        var namespaces: Set<String> = []
-        for var claim in objects where claim.kind == .persistentVolumeClaim {
+        let allClaims: [Object] = objects.filter { $0.kind == .persistentVolumeClaim }
+        let restored: [Object] = allClaims.filter { claim in
+            let volume: Object? = volumes[CoreV1.PersistentVolumeClaim(claim).spec.volumeName]
+            return volume.flatMap { LocalVolume($0.json) }?.places.contains(where: placed.contains)
+                == true
+        }
+        let namespaces = Set(restored.map(\.namespace))
+        let reserved = Set(volumes.values.map { CoreV1.PersistentVolume($0).spec.claimRef.uid })
+        for var claim in allClaims where namespaces.contains(claim.namespace) {
             var typed = CoreV1.PersistentVolumeClaim(claim)
+            if typed.spec.volumeName.isEmpty, !reserved.contains(claim.uid) {
+                // The provisioner names a volume after this UID.
+                typed.metadata.uid = Names.uid(using: &random)
+                claims[claim.key] = Object(kind: claim.kind, json: typed.json)
+            }
             guard let old: Object = volumes[typed.spec.volumeName],
                 let local = LocalVolume(old.json)
             else { continue }
             let place: VolumePlace? = local.places.first(where: placed.contains)
-            if place != nil { namespaces.insert(claim.namespace) }
             if local.node == server { own.append((claim.namespace, old)) }
-            guard local.node != server, let place, names[place] == nil else { continue }
+            guard local.node != server, place.map({ names[$0] == nil }) ?? local.isUnused else {
+                continue
+            }
             let name: String = "pvc-" + Names.uid(using: &random)
-            names[place] = name
+            var new: Object = Self.successor(of: old, name: name, uid: Names.uid(using: &random))
+            if let place {
+                names[place] = name
+                // Its node must wait for the copy, and never make an empty directory.
+                new.setAnnotation("martlet.io/volume-use", "used")
+            }
             awaited[claim.namespace, default: []].insert(local.node)
-            writes += [
-                Self.superseded(old),
-                Self.held(Self.successor(of: old, name: name, uid: Names.uid(using: &random))),
-            ]
+            writes += [Self.superseded(old), Self.held(new)]
             typed.spec.volumeName = name
             claim.json = typed.json
             claims[claim.key] = claim
@@ -67,7 +83,7 @@ package struct SurvivingHosts {
             writes.append(Self.restarted(pod, uid: uid))
         }
         // The claim of an ephemeral volume would be collected with the pod that owned it.
-        for stored in objects where stored.kind == .persistentVolumeClaim {
+        for stored in allClaims {
             var claim: Object = claims[stored.key] ?? stored
             claim.metadata.updateEach("ownerReferences") { owner in
                 if let uid = uids[owner["uid"]?.stringValue ?? ""] { owner["uid"] = .string(uid) }
@@ -91,8 +107,6 @@ package struct SurvivingHosts {
         (volume.metadata.name, volume.metadata.uid) = (name, uid)
         let path: String = volume.spec.local.path
         volume.spec.local.path = path[..<(path.lastIndex(of: "/") ?? path.startIndex)] + "/" + name
-        // Its node must wait for the copy, and never make an empty directory.
-        volume.metadata.annotations["martlet.io/volume-use"] = "used"
         return Object(kind: .persistentVolume, json: volume.json)
     }
 

@@ -31,6 +31,11 @@ package struct ClaimScope {
         return needed.subtracting(restored).sorted()
     }
 
+    /// Whether a saved pod or workload mounts this claim, or would if it had more members.
+    package func isUsedBySaved(_ claim: String) -> Bool {
+        saved.contains { $0.kind != .secret && !$0.hasFinished && claims(of: $0).contains(claim) }
+    }
+
     /// The Secrets that the users of these claims name, and whose data is not the saved one.
     package func changedSecrets(of restored: Set<String>) -> [String] {
         let names: [String] = users(of: restored).flatMap { user in

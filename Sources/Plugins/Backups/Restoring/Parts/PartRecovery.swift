@@ -86,25 +86,28 @@ final class PartRecovery {
     }
 
     /// A claim that had no data at the checkpoint gets an empty volume, so that it does not keep
-    /// newer data beside the others. One that did not exist then stays, like every newer object.
+    /// newer data beside the others. So does a newer claim that a restored workload can mount, such
+    /// as that of a later member of a StatefulSet. Any other stays, like every newer object.
     private func addClaimsWithoutCopies(
         _ now: ClaimInventory, saved: PartObjects, named: Set<String>?
     ) {
         let prefix: String = "claim \(target.namespace)/"
         let then: [Object] = saved.all(.persistentVolumeClaim)
+        let users: [Object] = ClaimScope.kinds.flatMap(saved.all)
         for item in now.items where item.subject.hasPrefix(prefix) && !item.isPassing {
             guard case .local(let volume) = item.place, !volume.isUnused,
                 named?.contains(item.subject) != false
             else { continue }
             let name = String(item.subject.dropFirst(prefix.count))
-            guard let claim: Object = then.first(where: { $0.name == name }) else {
+            if let claim: Object = then.first(where: { $0.name == name }) {
+                let copy: ClaimCopy? = found.checkpoint.copies.first { $0.subject == item.subject }
+                guard copy?.verdict == .empty || claim.namedVolume == nil, !claim.isBeingDeleted,
+                    !ClaimInventory.isExcluded(claim.json)
+                else { continue }
+            } else if !ClaimScope(saved: users, present: [], claims: [name]).isUsedBySaved(name) {
                 notes.append("\(item.subject) is newer than the checkpoint, and keeps its data")
                 continue
             }
-            let copy: ClaimCopy? = found.checkpoint.copies.first { $0.subject == item.subject }
-            guard copy?.verdict == .empty || claim.namedVolume == nil, !claim.isBeingDeleted,
-                !ClaimInventory.isExcluded(claim.json)
-            else { continue }
             let place = VolumePlace(node: "", name: site.newVolumeName())
             part.volumes.append(.init(claim: name, source: .empty, target: place, bytes: 0))
         }
@@ -192,7 +195,7 @@ final class PartRecovery {
             let copy: ClaimCopy? = found.copies.first { $0.claim == volume.claim }
             return .init(
                 claim: claim, node: volume.target.node,
-                origin: copy.map(found.origin) ?? "\(found.origin), where it was still empty")
+                origin: copy.map(found.origin) ?? "\(found.origin), where it had no data yet")
         }
         return PartPreview(
             target: target, originOfObjects: found.namespace == nil ? nil : found.origin,

@@ -11,6 +11,7 @@ extension StateReader {
     func add(_ part: SavedPart) async throws(APIError) -> JSON {
         let restore: PartRestore = part.restore
         rewind.allowsMissingData = try request.query.flag("withoutVolumes")
+        rewind.isCopy = restore.isCopy
         try await requirePlace(for: restore)
         var taken: [Object] = part.objects.filter(part.takes)
         if restore.isCopy, taken.contains(where: { HelmRecord($0) != nil }) {
@@ -60,6 +61,7 @@ extension StateReader {
             guard
                 subject.mayNeedRewind || rewind.newVolumes[name] != nil
                     || then.map(LeaderLock.isIn) == true
+                    || name.kind == .job && then?.hasFinished != now?.hasFinished
             else { continue }
             if let now, !subject.edits.isEmpty {
                 subject = restore.subject(
@@ -162,6 +164,15 @@ extension StateReader {
         for (name, volume) in part.volumes.sorted(by: { $0.key < $1.key }) {
             let source = ObjectName(
                 .persistentVolumeClaim, namespace: part.restore.source.home, name: name)
+            // A claim that is newer than the backup stays, and only its data goes.
+            if saved?[source] == nil, !part.restore.isCopy,
+                let newer: Object = try await past.objects(.persistentVolumeClaim, in: home)
+                    .first(where: { $0.name == name })
+            {
+                saved?[source] = newer
+                let volume: Object? = bound.first { ObjectName($0) == newer.namedVolume }
+                if let volume { saved?[ObjectName(volume)] = volume }
+            }
             guard let claim: Object = saved?[source], part.takes(claim) else {
                 throw .badRequest("the part lacks \(source)")
             }

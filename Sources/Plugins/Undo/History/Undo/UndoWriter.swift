@@ -176,6 +176,8 @@ struct UndoWriter {
         switch write {
         case .delete(let old): return try await commit.delete(old)
         case .revive(let new, let old): return try await commit.revive(new, over: old)
+        case .replace(let new, let old) where outcome.withStatus.contains(ObjectName(new)):
+            try await commit.replace(old, with: new, keepsStatus: true)
         case .replace(let new, let old): try await put(new, over: old, replaces: true, in: commit)
         case .update(let new, let old): try await put(new, over: old, replaces: false, in: commit)
         case .create(let new) where outcome.withStatus.contains(ObjectName(new)):
