@@ -11,7 +11,7 @@ import unittest
 from claims import CLAIM, create, template, user, workload
 from cluster import Cluster, command_for, run, wait_for
 from network import require_isolated_root
-from pods import resource
+from pods import container, resource
 from test_join import PROCESS
 
 FLAGS = [*PROCESS, "--disable", "proxy,dns,ingress"]
@@ -109,6 +109,44 @@ class CheckpointTests(unittest.TestCase):
         self.assertEqual([self.kubectl(f"-n whole exec {name} -- ls /data")
                           for name in ("unused", "newer")], ["", "second\n"])
 
+    def test_migrations_and_later_members_go_back_with_the_data(self):
+        def job(name, script):
+            return resource("Job", name, apiVersion="batch/v1", spec={"template": {"spec": {
+                "restartPolicy": "Never", "containers": [container(script)]}}})
+
+        def scale_up():
+            self.kubectl("-n schema scale statefulset/db --replicas=2")
+            self.kubectl("-n schema rollout status statefulset/db")
+
+        self.namespace("schema")
+        create(self.cluster, "schema", job("setup", "echo first"),
+               resource("ConfigMap", "state", data={"version": "1"}),
+               workload("StatefulSet", "db", template("sleep 999", terminationGracePeriodSeconds=1),
+                        volumeClaimTemplates=[{"metadata": {"name": "data"}, "spec": CLAIM}]))
+        self.kubectl("-n schema rollout status statefulset/db")
+        self.kubectl("-n schema wait --for=condition=Complete job --all --timeout=55s")
+        self.martlet("backup save schema.backup")
+
+        scale_up()
+        self.kubectl("-n schema exec db-1 -- touch /data/second")
+        newer = self.kubectl("-n schema get pvc data-db-1 -ojsonpath={.spec.volumeName}")
+        self.kubectl("-n schema delete job setup")
+        create(self.cluster, "schema", job("setup", "echo second"), job("migrate", "true"))
+        self.kubectl('-n schema patch configmap state --field-manager=migrator'
+                     ' -p {"data":{"version":"2"}}')
+        self.kubectl("-n schema wait --for=condition=Complete job --all --timeout=55s")
+
+        self.martlet("backup restore schema.backup -n schema -y")
+        self.assertEqual(self.kubectl("-n schema get configmap state -ojsonpath={.data.version}"),
+                         "1")
+        [setup] = self.cluster.get_json("-n", "schema", "jobs")["items"]
+        self.assertEqual((setup["spec"]["template"]["spec"]["containers"][0]["command"][-1],
+                          setup["status"]["succeeded"]), ("echo first", 1))
+        scale_up()
+        self.assertEqual(self.kubectl("-n schema exec db-1 -- ls /data"), "")
+        wait_for("no Job's pod", lambda: not self.kubectl("-n schema get pods -l job-name -oname"))
+        wait_for("the trash", lambda: any(self.data.glob(f"*/storage/.trash/*/{newer}/second")))
+
     def test_a_copy_stays_cut_off_when_it_gets_the_objects_of_the_original(self):
         self.namespace("trial")
         self.kubectl("-n trial create cronjob mail --image=none --schedule=@yearly")
@@ -123,6 +161,11 @@ class CheckpointTests(unittest.TestCase):
                 self.assertEqual(
                     self.kubectl("-n trial get cronjob mail -ojsonpath={.spec.suspend}", copy),
                     "true")
+            self.kubectl("create namespace later", copy)
+            self.assertIn("cut-off=cluster", self.kubectl("get ns later --show-labels", copy))
+            self.kubectl("label namespaces --all martlet.io/cut-off-", copy)
+            self.kubectl("create namespace free", copy)
+            self.assertNotIn("cut-off", self.kubectl("get ns free --show-labels", copy))
 
     def test_keys_that_rotate_during_a_backup_match_their_data(self):
         for name in "early", "late", "middle":

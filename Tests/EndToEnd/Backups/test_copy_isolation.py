@@ -1,6 +1,7 @@
 """The pods of a restored copy reach nothing outside it, until the printed command lets them."""
 
 import re
+import socket
 import unittest
 
 from claims import create
@@ -30,6 +31,12 @@ class Rehearsal(unittest.TestCase):
         cls.uploads = cls.lan.folder / "uploads"
         cls.uploads.mkdir()
         volumes = [{"name": "uploads", "hostPath": {"path": str(cls.uploads)}}]
+        sockets = cls.lan.folder / "run"
+        sockets.mkdir()
+        cls.enterClassContext(socket.socket(socket.AF_UNIX)).bind(str(sockets / "db"))
+        client = resource("Pod", "by-socket", spec={
+            "volumes": [{"name": "run", "hostPath": {"path": str(sockets)}}],
+            "containers": [container(IDLE, volumeMounts=[mount("run", "/db", readOnly=True)])]})
         web = server("shop-web")
         web["metadata"]["labels"] = {"app": "web"}
         reader = resource("Pod", "reader", spec={"volumes": volumes, "containers": [container(
@@ -37,7 +44,7 @@ class Rehearsal(unittest.TestCase):
             volumeMounts=[{**mount("uploads", "/uploads"), "readOnly": True}])]})
         reader["metadata"]["labels"] = {"app": "reader"}
         cls.s1.kubectl("create", "namespace", "shop")
-        create(cls.s1, "shop", web, server("shop-client"),
+        create(cls.s1, "shop", web, client, server("shop-client"),
                resource("Service", "web", spec={"selector": {"app": "web"},
                                                 "ports": [{"port": 8080}]}),
                resource("NetworkPolicy", "open", apiVersion="networking.k8s.io/v1", spec={
@@ -73,7 +80,7 @@ class Rehearsal(unittest.TestCase):
         return wait_for(name, find)
 
     def check_holds(self, host, namespace):
-        for cause in 'can write to the shared volume "uploads"', "uses the host's network":
+        for cause in 'volume "uploads"', 'volume "run"', "uses the host's network":
             wait_for(cause, lambda cause=cause: cause in host.kubectl(
                 "-n", namespace, "get", "events").out)
         self.assertEqual(self.rows(), self.rows_before)

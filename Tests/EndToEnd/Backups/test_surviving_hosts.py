@@ -36,7 +36,8 @@ class SurvivingAgent(unittest.TestCase):
         cache = resource("PersistentVolumeClaim", "cache", spec=CLAIM)
         cache["metadata"]["annotations"] = {"martlet.io/backup-exclude": "true"}
         create(s1, "default", resource("Secret", "login", stringData={"word": "first"}), cache,
-               *(resource("PersistentVolumeClaim", name, spec=CLAIM) for name in ("files", "rows")),
+               *(resource("PersistentVolumeClaim", name, spec=CLAIM)
+                 for name in ("files", "rows", "unused")),
                resource("Pod", "files", spec=on("s1", files)),
                resource("Pod", "rows", spec=on("a1", user("rows"))),
                resource("Pod", "cache", spec=on("a1", user("cache"))),
@@ -60,6 +61,9 @@ class SurvivingAgent(unittest.TestCase):
         wait_for("the newer member", lambda: s1.run("flock", "-n", str(lock), "true",
                                                     check=False).code == 1)
         seen.unlink()
+        unused = resource("Pod", "unused", spec=on("a1", user("unused")))
+        create(s1, "default", unused)
+        wait_for("newer data", lambda: shell("unused", "echo second | tee /data/late"))
 
         a1.connect(False)
         s1.stop()
@@ -79,3 +83,6 @@ class SurvivingAgent(unittest.TestCase):
         wait_for("the end of the offer", lambda: not any(s1.data.glob("restored-volumes/*")))
         self.assertEqual([volume["status"]["phase"] for volume in s1.get("pv")["items"]],
                          ["Bound"] * 3)
+        create(s1, "default", unused)
+        self.assertEqual(wait_for("the empty claim", lambda: shell("unused", "ls /data; echo end")),
+                         "end")

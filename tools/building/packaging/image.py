@@ -23,7 +23,7 @@ from pathlib import Path
 
 # busybox provides the rest. Its versions of these lack options that Martlet uses.
 PROGRAMS = ("containerd containerd-shim-runc-v2 ctr runc nft xtables-nft-multi ip bridge conntrack "
-            "kmod tar gzip dash env mount unshare setsid sync timeout").split()
+            "kmod tar gzip dash env mount unshare setsid sync timeout restic").split()
 PLUGINS = ["bridge", "host-local", "loopback", "portmap"]
 LINKS = {"sh": "dash", "modprobe": "kmod"} | {
     family + action: "xtables-nft-multi"

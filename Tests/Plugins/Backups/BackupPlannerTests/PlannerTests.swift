@@ -6,7 +6,7 @@ import Testing
 private let start: Int64 = 1_800_000_000
 private let (hour, day): (Int64, Int64) = (3_600, 86_400)
 
-/// A backup with one claim for each letter: `s` is saved, `c` changed and `m` missing.
+/// A backup with one claim for each letter: `s` is saved, `c` changed, `w` woken and `m` missing.
 private func item(_ number: Int64, _ states: String = "s", at time: Int64 = start)
     -> CatalogueItem
 {
@@ -14,7 +14,10 @@ private func item(_ number: Int64, _ states: String = "s", at time: Int64 = star
         .init(
             subject: "claim n/\($0)", place: VolumePlace(node: "a1", name: "v\($0)"),
             outcome: $1 == "m"
-                ? .missing("away") : VolumeOutcome(state: $1 == "s" ? .saved : .changed))
+                ? .missing("away")
+                : VolumeOutcome(
+                    state: $1 == "c" ? .changed : .saved,
+                    problem: $1 == "w" ? VolumeOutcome.wokenVolume : nil))
     }
     return CatalogueItem(
         id: "\(number)", location: "/\(number)",
@@ -159,6 +162,7 @@ struct PlannerTests {
             saves(catalogue("ss"), at: [hour - 1, hour]),
             saves(catalogue("s", "c"), at: [14, 15]),
             saves(catalogue("s", "c", "c"), at: [hour - 1, -1]),
+            saves(catalogue("s", "w", "w"), at: [29, 30]),
         ]
         #expect(Set(answers) == [[false, true]])
     }

@@ -46,6 +46,27 @@ struct SurvivingHostsTests {
         return try texts.map { Object(kind: $0, json: try YAML.parse(Bytes($1.utf8))) }
     }
 
+    @Test func `A claim that had no data cannot find newer data under its volume's name`() throws {
+        var unused: [Object] = try workload("unused", in: "n", on: "a1")
+        unused[1].setAnnotation("martlet.io/volume-use", "unused")
+        let pending: [Object] = ["n", "other"].map { namespace in
+            let head: JSON = ["name": "pending", "namespace": .string(namespace), "uid": "old"]
+            return Object(kind: .persistentVolumeClaim, json: ["metadata": head])
+        }
+        var random = SeededRandom(seed: 1)
+        let hosts = SurvivingHosts(
+            try workload("rows", in: "n", on: "s1") + unused + pending,
+            placed: [VolumePlace(node: "s1", name: "rows")], server: "s1", random: &random)
+        let written = Dictionary(hosts.writes.map { ($0.key, $0) }) { $1 }
+        #expect(try #require(written[pending[0].key]).uid != "old")
+        #expect(written[pending[1].key] == nil)
+        #expect(written[unused[1].key]?.status["phase"] == "Released")
+        let name: String = try #require(written[unused[0].key]?.spec["volumeName"]?.stringValue)
+        let new: Object? = written[ResourceKind.persistentVolume.key(namespace: "", name: name)]
+        #expect(name != "unused" && new?.annotation("martlet.io/volume-use") == "unused")
+        #expect(hosts.names.isEmpty)
+    }
+
     @Test(arguments: 0..<40 as Range<UInt64>)
     func `Only volumes with a copy are replaced, and their namespaces restart`(seed: UInt64)
         throws

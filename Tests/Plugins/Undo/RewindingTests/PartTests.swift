@@ -73,6 +73,22 @@ import Testing
     }
 
     @Test(arguments: [false, true])
+    func `A Job that has finished since runs again only on restored data`(hasData: Bool) throws {
+        let (claim, volume) = try storage("data")
+        let running = try make(
+            .job, "migrate",
+            "spec: {template: {spec: {restartPolicy: Never, containers: [{name: a, image: a}]}}}")
+        let done = running.edited {
+            $0.status = ["conditions": [["type": "Complete", "status": "True"]]]
+        }
+        let outcome = try restore(
+            PartRestore(shop, as: shop), saved: [claim, volume, running],
+            now: [claim, volume, done], hasData: hasData)
+        #expect(outcome.summary.contains("replace migrate") == hasData)
+        #expect(outcome.withStatus.isEmpty)
+    }
+
+    @Test(arguments: [false, true])
     func `A lock goes back only with its holder's data`(hasData: Bool) throws {
         let (claim, volume) = try storage("data")
         let locks = try ["db-0", "db-1"].map { holder in
