@@ -1,5 +1,6 @@
 import Basics
 import Documents
+import Journal
 import Kinds
 package import Objects
 import Views
