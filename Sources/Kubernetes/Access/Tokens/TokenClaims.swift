@@ -16,6 +16,8 @@ public struct TokenClaims: Sendable {
         let kind: ResourceKind
         let name: String
         let uid: String
+        /// Whether `uid` is instead the token that the object, a Secret, must hold.
+        var isByContent: Bool = false
     }
 
     public var audiences: [String] = [issuer]
@@ -77,6 +79,11 @@ public struct TokenClaims: Sendable {
     /// The first call binds the token to the object.
     public mutating func refer(to object: Object) {
         references.append(Reference(kind: object.kind, name: object.name, uid: object.uid))
+    }
+
+    mutating func refer(toSecret name: String, holding token: String) {
+        references.append(
+            Reference(kind: .secret, name: name, uid: Base64.encode(token.utf8), isByContent: true))
     }
 
     /// The objects without which the token is invalid.
