@@ -36,7 +36,8 @@ public struct CertificateRequest: Sendable {
     }
 }
 
-/// A self-signed ECDSA P-256 authority that issues certificates.
+/// An authority that issues certificates. Those that Martlet makes are self-signed, with ECDSA
+/// P-256. That of a cluster which has moved in may have another key, such as one of RSA.
 ///
 /// Martlet keeps three of them (store clients, store peers, API), so that a certificate of one is
 /// worth nothing on the ports of another.
@@ -94,7 +95,7 @@ public struct CertificateAuthority: Sendable {
             version: .v3, serialNumber: .init(), publicKey: leaf.publicKey,
             notValidBefore: Self.date(now, plusSeconds: -Self.backdatingSeconds),
             notValidAfter: Self.date(now, plusSeconds: Self.leafDays * 86_400),
-            issuer: certificate.subject, subject: subject, signatureAlgorithm: .ecdsaWithSHA256,
+            issuer: certificate.subject, subject: subject,
             extensions: try extensions(for: request), issuerPrivateKey: key)
         return CertificatePair(
             certificatePEM: try issued.serializeAsPEM().pemString,
@@ -112,11 +113,7 @@ public struct CertificateAuthority: Sendable {
             Certificate.Extension(KeyUsage(digitalSignature: true), critical: true))
         try extensions.append(
             Certificate.Extension(try ExtendedKeyUsage(usages), critical: false))
-        try extensions.append(
-            Certificate.Extension(
-                AuthorityKeyIdentifier(
-                    keyIdentifier: SubjectKeyIdentifier(hash: key.publicKey).keyIdentifier),
-                critical: false))
+        try extensions.append(Certificate.Extension(try keyIdentifier(), critical: false))
         if !request.serverNames.isEmpty {
             try extensions.append(
                 Certificate.Extension(
@@ -124,6 +121,14 @@ public struct CertificateAuthority: Sendable {
                     critical: false))
         }
         return extensions
+    }
+
+    /// Verifiers compare it with the authority's own, which other programs compute in other ways.
+    func keyIdentifier() throws -> AuthorityKeyIdentifier {
+        let own: SubjectKeyIdentifier =
+            try certificate.extensions.subjectKeyIdentifier
+            ?? SubjectKeyIdentifier(hash: key.publicKey)
+        return AuthorityKeyIdentifier(keyIdentifier: own.keyIdentifier)
     }
 
     private func generalName(_ name: String) -> GeneralName {

@@ -44,6 +44,18 @@ extension CertificatePair {
         }
     }
 
+    /// The DNS names and IP addresses for which a server may show a certificate.
+    package static func serverNames(in certificatePEM: String) -> [String] {
+        let names = try? leaf(of: certificatePEM)?.extensions.subjectAlternativeNames
+        return (names.map { Array($0) } ?? []).compactMap { name in
+            switch name {
+            case .dnsName(let text): text
+            case .ipAddress(let octets): IPAddress(bytes: Bytes(octets.bytes))?.description
+            default: nil
+            }
+        }
+    }
+
     /// Why a certificate does not count at a time; nil if it does, or is none.
     public static func invalidity(_ certificatePEM: String, at time: WallTime) -> String? {
         guard let certificate = leaf(of: certificatePEM) else { return nil }

@@ -65,13 +65,13 @@ extension CertificateAuthority {
         _ request: SigningRequest, isServer: Bool, enciphersKeys: Bool, seconds: Int64,
         now: WallTime
     ) throws -> String {
-        let identifier = SubjectKeyIdentifier(hash: key.publicKey).keyIdentifier
+        let identifier: AuthorityKeyIdentifier = try keyIdentifier()
         let usage = try ExtendedKeyUsage([isServer ? .serverAuth : .clientAuth])
         let extensions = try Certificate.Extensions {
             Critical(BasicConstraints.notCertificateAuthority)
             Critical(KeyUsage(digitalSignature: true, keyEncipherment: enciphersKeys))
             usage
-            AuthorityKeyIdentifier(keyIdentifier: identifier)
+            identifier
             if request.hasAlternativeNames { SubjectAlternativeNames(request.alternativeNames) }
         }
         let issued = try Certificate(
@@ -79,7 +79,7 @@ extension CertificateAuthority {
             notValidBefore: Self.date(now, plusSeconds: -300),
             notValidAfter: min(Self.date(now, plusSeconds: seconds), certificate.notValidAfter),
             issuer: certificate.subject, subject: request.request.subject,
-            signatureAlgorithm: .ecdsaWithSHA256, extensions: extensions, issuerPrivateKey: key)
+            extensions: extensions, issuerPrivateKey: key)
         return try issued.serializeAsPEM().pemString + "\n"
     }
 }

@@ -47,7 +47,7 @@ package struct AccessKeys {
     private func storedTokenKey() -> StateFile<TokenKey> {
         StateFile<TokenKey>(text: tokenKeyPath) { text in
             guard let key = try? TokenKey(pem: text) else {
-                throw HostError("not a P-256 private key in PEM")
+                throw HostError("not a private key of RSA, P-256 or P-384 in PEM")
             }
             return key
         }.advising(

@@ -52,7 +52,8 @@ public struct Authorities: Codable, Sendable {
         for (name, commonName) in Self.names {
             let (chain, key, nextKey) = (name + ".crt", name + ".key", name + ".next.key")
             var trusted: [String] = CertificateFiles.certificates(in: try file(chain))
-            guard trusted.count == (step == .retire ? 1 : 2) else {
+            // A cluster that has moved in may trust further CAs, which go with the one that signs.
+            guard trusted.count >= (step == .retire ? 1 : 2) else {
                 throw HostError("pki/\(chain) holds \(counted(trusted.count, "certificate"))")
             }
             switch next.step {
@@ -63,12 +64,13 @@ public struct Authorities: Codable, Sendable {
                 trusted.append(made.certificatePEM + "\n")
                 next.files[nextKey] = made.keyPEM + "\n"
                 guard name == "api-ca" else { break }
-                next.successors.append(try Successor(trusted[1], signedWith: try file(key)))
+                next.successors.append(
+                    try Successor(made.certificatePEM + "\n", signedWith: try file(key)))
             case .sign:
-                trusted.reverse()
+                trusted.insert(trusted.removeLast(), at: 0)
                 next.files[key] = try file(nextKey)
                 next.files[nextKey] = nil
-            case .retire: trusted.removeLast()
+            case .retire: trusted = [trusted[0]]
             }
             next.files[chain] = trusted.joined()
         }

@@ -7,14 +7,21 @@ import X509
 /// A new CA of the API, signed by the one that it replaces. With it a host that missed a rotation
 /// can tell its cluster's servers from strangers.
 package struct Successor: Codable, Sendable {
+    /// One for each kind of key.
+    private static let algorithms: [Certificate.SignatureAlgorithm] = [
+        .ecdsaWithSHA256, .sha256WithRSAEncryption, .ed25519,
+    ]
+
     private let certificate: String
     private let signature: Bytes
 
     package init(_ certificatePEM: String, signedWith keyPEM: String) throws {
         certificate = certificatePEM
-        signature = try Certificate.PrivateKey(pemEncoded: keyPEM)
-            .sign(bytes: Self.claim(certificatePEM), signatureAlgorithm: .ecdsaWithSHA256)
-            .rawRepresentation
+        let key = try Certificate.PrivateKey(pemEncoded: keyPEM)
+        let algorithm = Self.algorithms.first(where: key.supportedSignatureAlgorithms.contains)
+        signature = try key.sign(
+            bytes: Self.claim(certificatePEM), signatureAlgorithm: algorithm ?? .ed25519
+        ).rawRepresentation
     }
 
     /// The trusted certificates, and those that follow from them through `successors`, in PEM.
@@ -28,8 +35,10 @@ package struct Successor: Codable, Sendable {
     }
 
     private func isSigned(by authorityPEM: String) -> Bool {
-        (try? Certificate(pemEncoded: authorityPEM))?.publicKey.isValidSignature(
-            signature, for: Self.claim(certificate), signatureAlgorithm: .ecdsaWithSHA256) == true
+        guard let key = try? Certificate(pemEncoded: authorityPEM).publicKey else { return false }
+        return Self.algorithms.contains {
+            key.isValidSignature(signature, for: Self.claim(certificate), signatureAlgorithm: $0)
+        }
     }
 
     /// The prefix keeps it apart from the certificates that the key signs.

@@ -86,7 +86,7 @@ package struct TestServerProcess: Sendable {
             if let key = try? TokenKey(pem: text) {
                 options.tokenKey = key
             } else {
-                log.warning("\(tokenKeyPath) is no P-256 key: a temporary key signs the tokens")
+                log.warning("\(tokenKeyPath) is no usable key: a temporary key signs the tokens")
             }
         }
         options.auditLog = try access.openAuditLog(log)
