@@ -202,7 +202,7 @@ public final class TokenService: Sendable {
             let session = AdmissionSession(cache: cache, freshness: freshness)
             let found = try await session.object(
                 reference.kind, namespace: namespace, name: reference.name)
-            if found?.uid == reference.uid { return found }
+            if let found, reference.names(found) { return found }
         }
         return nil
     }
