@@ -5,7 +5,7 @@ import ReplicaCore
 
 /// Snapshots and backups are checked and read several times, so a pipe's content passes through a
 /// private file. All calls block.
-enum Spool {
+package enum Spool {
     /// Unlike /tmp, /var/tmp is on a disk.
     private static var base: String {
         let given: String = unsafe getenv("TMPDIR").map { unsafe String(cString: $0) } ?? ""
@@ -13,7 +13,7 @@ enum Spool {
     }
 
     /// A new folder, which the caller removes. If the process is killed, a later one does.
-    static func makeFolder() throws -> String { try TemporaryFolder.make(in: base) }
+    package static func makeFolder() throws -> String { try TemporaryFolder.make(in: base) }
 
     /// As `makeFolder`, but a signal removes the folder and ends the process.
     static func makeGuardedFolder() throws -> String {

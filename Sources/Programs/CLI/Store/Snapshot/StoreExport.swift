@@ -10,6 +10,7 @@ import Health
 import Host
 import HostFiles
 import Inspection
+import Restoring
 
 struct StoreExport: ReportingCommand {
     static let configuration = CommandConfiguration(
@@ -19,10 +20,22 @@ struct StoreExport: ReportingCommand {
             import` accept it. `martlet store snapshot save` writes a smaller file that only \
             Martlet reads. Without a quorum, it exports the newest copy that an endpoint has, and \
             exits with 3.
+
+            With --kubernetes, the objects are converted for kube-apiserver, and the output says \
+            what the new control plane needs. Run it on a server.
             """)
 
     @OptionGroup var connection: StoreConnectionOptions
     @Argument(help: "Output file; - for standard output.", completion: .file()) var file: String
+    @Flag(help: "Convert the objects for kube-apiserver.") var kubernetes: Bool = false
+
+    func validate() throws {
+        guard !kubernetes || connection.endpoints == nil else {
+            throw ValidationError(
+                "--kubernetes does not go with --endpoints, because it reads the cluster's keys"
+                    + " and settings from a data directory")
+        }
+    }
 
     func perform() async throws {
         let output = try OutputPath(file)
@@ -36,14 +49,36 @@ struct StoreExport: ReportingCommand {
             do throws(EtcdDatabaseError) { try EtcdDatabase.checkHash(part.path) } catch {
                 throw HostError("what came is not whole: \(error)")
             }
+            var report: [String] = [
+                "exported revision \(done.revision), \(byteText(done.bytes)) to \(output)"
+            ]
+            if kubernetes, let directory: DataDirectory = connection.directory {
+                let (count, lines): (Int, [String]) = try convert(part.path, of: directory)
+                report =
+                    lines + [
+                        "exported \(counted(count, "object")) of revision \(done.revision) to"
+                            + " \(output); next: stop Martlet and run `martlet reset` on every"
+                            + " host, then `etcdutl snapshot restore`"
+                    ]
+            }
             try part.finish(as: output)
-            print("exported revision \(done.revision), \(byteText(done.bytes)) to \(output)")
+            for line in report { print(line) }
         } catch {
             unsafe unlink(part.path)
             throw error
         }
         if let source = done.copySource {
             throw HostError.possiblyBehind(output.description, from: source)
+        }
+    }
+
+    private func convert(_ file: String, of directory: DataDirectory) throws -> (Int, [String]) {
+        let scratch: String = try Spool.makeFolder()
+        defer { Files.remove(scratch) }
+        do {
+            return try KubernetesExport(directory).convert(file, scratch: scratch)
+        } catch {
+            throw HostError("nothing is exported: \(error)")
         }
     }
 
