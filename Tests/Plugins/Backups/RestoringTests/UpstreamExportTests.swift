@@ -1,4 +1,5 @@
 import Basics
+import Diagnosis
 import Documents
 import Host
 import Objects
@@ -61,6 +62,14 @@ struct UpstreamExportTests {
         #expect(annotations?["martlet.io/volume-use"] == JSON?.none)
         let stranded = try export.exported("persistentvolumes/pvc-1", volume(on: "gone"))
         #expect(stranded?.path("spec", "local", "path") == "/old/storage/pvc-1")
+    }
+
+    @Test(arguments: MeasuredCondition.allCases.map(\.rawValue) + [StallCondition.type])
+    func `A Node loses each condition that only an agent reports`(type: String) throws {
+        var export = UpstreamExport()
+        let node = try export.exported(
+            "minions/a", "{metadata: {name: a}, status: {conditions: [{type: \(type)}]}}")
+        #expect(node?.path("status", "conditions")?.arrayValue?.count == 0)
     }
 
     @Test func `The kubelet creates the directory of a volume that no pod has had`() throws {

@@ -1,6 +1,5 @@
 import AddressRecords
 package import Basics
-import Diagnosis
 import Documents
 import GatewayKinds
 package import Host
@@ -23,8 +22,10 @@ package struct UpstreamExport {
     private static let ownPrefix: String = "martlet.io/"
     /// No kubelet would update or remove these.
     private static let nodeConditions: Set<String> = Set(
-        MeasuredCondition.allCases.map(\.rawValue) + NetworkFault.Area.allCases.map(\.rawValue)
-            + [StallCondition.type, "VolumeTrashPressure"])
+        NetworkFault.Area.allCases.map(\.rawValue) + [
+            "APIServiceUnreachable", "ClockSkewed", "ClusterDNSUnreachable", "ComponentStalled",
+            "PodNetworkBlocked", "VolumeTrashPressure",
+        ])
 
     package private(set) var findings: ExportFindings = ExportFindings()
     private var volumes: ExportedVolumes = ExportedVolumes()
