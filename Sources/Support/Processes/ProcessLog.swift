@@ -31,6 +31,21 @@ package enum ProcessLog {
         _ = unsafe Glibc.write(descriptor, bytes, bytes.count)
     }
 
+    /// Whether the lines go to systemd's journal. systemd names that stream in a variable, which a
+    /// process also inherits when its output has been redirected.
+    package static var isJournal: Bool {
+        var status = stat()
+        guard let stream = unsafe getenv("JOURNAL_STREAM"),
+            unsafe fstat(STDERR_FILENO, &status) == 0
+        else { return false }
+        return unsafe String(cString: stream) == "\(status.st_dev):\(status.st_ino)"
+    }
+
+    /// Passes on a finished line from the log of another process. Blocks.
+    package static func relay(_ line: Bytes) {
+        _ = unsafe Glibc.write(STDERR_FILENO, line, line.count)
+    }
+
     private static func line(_ level: Logger.Level, _ text: String) -> Bytes? {
         let (least, isJSON) = settings.withLock { $0 }
         guard level >= least else { return nil }

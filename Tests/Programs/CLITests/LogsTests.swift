@@ -61,6 +61,28 @@ struct LogsTests {
         #expect(try reader.newLines(withUnfinished: true) == ["5", "a new start", "end"])
     }
 
+    @Test func aReaderCanBeginAtTheEnd() throws {
+        try folder.write("log", Bytes("old\n".utf8))
+        let reader = LogReader(path: folder.path + "/log", skipsPresentLines: true)
+        let early = LogReader(path: folder.path + "/later", skipsPresentLines: true)
+        for name in ["log", "later"] { try folder.write(name, Bytes("old\nnew\n".utf8)) }
+        #expect(try reader.newLines() == ["new"])
+        #expect(try early.newLines() == ["old", "new"])
+    }
+
+    @Test(arguments: [
+        ("2026-01-02T03:04:05Z ready", "<6>agent: 2026-01-02T03:04:05Z ready"),
+        ("2026-01-02T03:04:05Z warning: a", "<4>agent: 2026-01-02T03:04:05Z warning: a"),
+        ("2026-01-02T03:04:05Z an error: a", "<6>agent: 2026-01-02T03:04:05Z an error: a"),
+        ("error: no disk", "<3>agent: error: no disk"),
+        ("<0>from a client", "<6>agent: <0>from a client"), ("", "<6>agent: "),
+        (#"{"level":"error"}"#, #"<3>{"level":"error","component":"agent"}"#),
+    ])
+    func theJournalGetsALineWithItsPriority(line: String, entry: String) {
+        #expect(
+            String(decoding: JournalRelay.entry(line, of: "agent"), as: UTF8.self) == entry + "\n")
+    }
+
     @Test func anUnreadableLogIsNotAnEmptyOne() throws {
         try folder.makeDirectory("log")
         #expect(throws: HostError.self) { try LogReader(path: folder.path + "/log").newLines() }

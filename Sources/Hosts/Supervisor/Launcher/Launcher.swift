@@ -144,8 +144,11 @@ package struct Launcher: Sendable {
         defer { applying?.cancel() }
         var renewal = CertificateRenewal(directory: directory, issuedAt: .now())
         var warned: Set<String> = []
+        let (journal, first) = (JournalRelay(), children(of: host, handOver))
+        journal?.follow(first)
+        defer { journal?.finish() }
         var supervisor = try Supervisor(
-            program: try executablePath(), children: children(of: host, handOver), notify: notify,
+            program: try executablePath(), children: first, notify: notify,
             whenServing: launch.noteServing,
             whenReady: { (notices: [Notice]) throws(HostError) in
                 try launch.noteReady(notices + (host.hasRegistry ? announce(registry) : []))
@@ -164,7 +167,9 @@ package struct Launcher: Sendable {
             supervisor.changedAgents = {
                 guard let nodes: [String] = launch.changedNodes() else { return nil }
                 host.layout.nodes = nodes
-                return children(of: host, handOver) { $0.role == .agent }
+                let agents: [ChildProcess] = children(of: host, handOver) { $0.role == .agent }
+                journal?.follow(agents)
+                return agents
             }
             supervisor.whenNodesRun = launch.noteNodesRun
         }

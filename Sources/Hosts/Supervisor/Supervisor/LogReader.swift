@@ -11,7 +11,12 @@ package final class LogReader {
     private var offset: Int = 0
     private var unfinished: Bytes = []
 
-    package init(path: String) { self.path = path }
+    package init(path: String, skipsPresentLines: Bool = false) {
+        self.path = path
+        // The first read reports a file that cannot be opened.
+        guard skipsPresentLines, let file: Int32 = try? Self.openIfPresent(path) else { return }
+        (descriptor, offset) = (file, max(0, lseek(file, 0, SEEK_END)))
+    }
 
     deinit { if descriptor >= 0 { close(descriptor) } }
 
