@@ -3,6 +3,7 @@ public import Basics
 import CRIClient
 import Host
 import PodRuntime
+import Resources
 
 extension CRIRuntime: MetricSource {
     public func write(to text: inout MetricsText) {
@@ -10,6 +11,10 @@ extension CRIRuntime: MetricSource {
         text.histogram(
             "kubelet_pleg_relist_duration_seconds", "Listing the runtime's containers.", relistTimes
         )
+        text.histogram(
+            "kubelet_pleg_relist_interval_seconds", "From the start of one list to the next.",
+            relistIntervals)
+        mapping.cgroups.write(to: &text)
     }
 }
 
@@ -40,9 +45,10 @@ extension CRIRuntime {
             // containerd announces exits, so its lists are only a safety net.
             let pauseMax: UInt64 = version.hasPrefix("containerd:") ? 10_000 : 1_000
             var pause: UInt64 = 1_000
+            var lastStart: MonotonicTime?
             while !Task.isCancelled {
                 let seen: Int = exits.value
-                try? await relist()
+                try? await relist(lastStart: &lastStart)
                 await exits.wait(milliseconds: pause) { $0 != seen }
                 // The CRI status trails containerd's event, so look again soon after one.
                 pause = exits.value == seen ? min(pause * 2, pauseMax) : 10
@@ -60,12 +66,16 @@ extension CRIRuntime {
     }
 
     /// Finds what has ended. Only what ran before the lists were requested is compared with them.
-    private func relist() async throws {
+    /// `lastStart` is nil while there is nothing to list.
+    private func relist(lastStart: inout MonotonicTime?) async throws {
         let before: State = state.value
         let running: [RuntimeContainer] = before.containers.values.filter { $0.state == .running }
         let ready: [Sandbox] = before.sandboxes.values.filter { $0.pod.isReady }
-        guard !running.isEmpty || !ready.isEmpty else { return }
+        guard !running.isEmpty || !ready.isEmpty else { return lastStart = nil }
         let start = MonotonicTime.now()
+        if let last: MonotonicTime = exchange(&lastStart, with: start) {
+            relistIntervals.observe(from: last, to: start)
+        }
         defer { relistTimes.observe(from: start, to: .now()) }
         var alive: Set<String> = []
         for container in try await client.containers(labels: mapping.selector())

@@ -59,6 +59,7 @@ public final class CRIRuntime: ContainerRuntime {
     public let images: ImageStore?
     let client: CRIClient
     let relistTimes = Histogram(Histogram.doubling(from: 0.005, count: 12))
+    let relistIntervals = Histogram(Histogram.doubling(from: 0.005, count: 14))
     let execs: ExecReaper = ExecReaper()
     let mapping: CRIMapping
     let state: Watched<State>

@@ -16,6 +16,8 @@ struct CoreFixture {
     var log: [String] = []
     var steps: [ContainerStart.Step] = []
     var events: [String] = []
+    /// The signal of each eviction.
+    var evictions: [String] = []
     /// Calls with these names get no answer until `answer`.
     var holds: Set<String> = []
     var held: [DriverRequest] = []
@@ -146,6 +148,7 @@ struct CoreFixture {
         case .chore(let chore): log.append(String("\(chore)".prefix { $0 != "(" }))
         case .cancelImageWork: log.append("cancel")
         case .expireTokens: log.append("expire tokens")
+        case .evicted(let signal): evictions.append(signal)
         case .showPressures, .startTimed: break
         case .interrupt, .admitted, .mirror, .dropSaved, .volumesTimed, .log: break
         }

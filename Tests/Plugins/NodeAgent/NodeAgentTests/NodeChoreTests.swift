@@ -134,6 +134,7 @@ import Testing
         usage.pods = node.shown.values.map(PodUsage.init)
         answer(.podsMeasured(usage))
         #expect(node.shown["a"]?.status["reason"] == "Evicted")
+        #expect(node.evictions == ["nodefs.available"])
     }
 
     @Test mutating func `Servers whose clocks disagree cause one renewal, not a flood`() {

@@ -157,7 +157,7 @@ import Views
         let files: [String: String] = [
             "../../../cgroup.controllers": "", "../cpu.weight": "", "cpu.weight": "", "cpu.max": "",
             "memory.max": "", "cpu.stat": "usage_usec 7\n", "memory.current": "100\n",
-            "memory.stat": "anon 20\ninactive_file 30\n",
+            "memory.stat": "anon 20\ninactive_file 30\n", "memory.swap.current": "9\n",
         ]
         for (name, text) in files { try Files.write(Bytes(text.utf8), to: folder + name) }
         let view = CoreV1.Pod(pod("p", ["requests": ["cpu": "1"], "limits": ["cpu": "1500m"]]))
@@ -170,6 +170,21 @@ import Views
         let usage = Cgroup(membership: "0::" + cgroups.parent(of: view), root: root).usage()
         #expect(usage?.cpuNanoseconds == 7_000)
         #expect(usage?.workingSetBytes == 70)
+        #expect(usage?.swapBytes == 9)
+        let count: String = #"kubelet_cgroup_manager_duration_seconds_count{operation_type="#
+        #expect(MetricsText(of: [cgroups]).text.contains(count + #""update"} 1"#))
+    }
+
+    @Test func swapIsReportedOnlyWhereItIsMeasured() {
+        var node = NodeUsage(name: "n", time: wall)
+        node.pods = [usage(pod("p", [:]))]
+        node.pods[0].containers += node.pods[0].containers + node.pods[0].containers
+        #expect(!node.cadvisorMetrics.contains("container_memory_swap"))
+        node.pods[0].containers[0].compute.swapBytes = 3
+        node.pods[0].containers[1].compute.swapBytes = 4
+        let values: [Substring] = node.cadvisorMetrics.split(separator: "\n")
+            .filter { $0.hasPrefix("container_memory_swap") }.map { $0.split(separator: " ")[1] }
+        #expect(values == ["7", "3", "4"])
     }
 
     @Test(arguments: [true, false]) func diskTrafficIsReportedByDevice(isV2: Bool) throws {

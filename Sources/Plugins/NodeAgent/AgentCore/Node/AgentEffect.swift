@@ -50,6 +50,8 @@ package enum AgentEffect: Sendable {
     case forget(Object)
     case volumesTimed(since: MonotonicTime, succeeded: Bool)
     case startTimed(since: MonotonicTime)
+    /// An eviction has begun, for one of `Eviction.signals`.
+    case evicted(signal: String)
     case log(warning: String)
     /// After `hostShuttingDown`: every pod has ended, and the store knows it.
     case shutdownDone

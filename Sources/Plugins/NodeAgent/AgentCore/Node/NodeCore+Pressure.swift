@@ -112,6 +112,7 @@ extension NodeCore {
             let uid: String = Eviction.victim(for: shortage.signal, among: usage.pods)?.uid
         else { return }
         pressure.relief = .evicting(uid: uid, until: now.advanced(milliseconds: 30_000))
+        countEviction(of: uid, for: shortage.signal.rawValue)
         apply(uid) { lifecycle, now, _ in
             lifecycle.evict(
                 shortage.message, isUrgent: shortage.isHard, isForPressure: true, now: now)
@@ -127,10 +128,16 @@ extension NodeCore {
     mutating func enforceStorageLimits(_ usages: [PodUsage]) {
         pressure.isMeasuringStorage = false
         for usage in usages {
-            guard let message: String = Eviction.storageExcess(usage) else { continue }
+            guard let (limit, message) = Eviction.storageExcess(usage) else { continue }
+            countEviction(of: usage.pod.uid, for: limit.rawValue)
             apply(usage.pod.uid) { lifecycle, now, _ in
                 lifecycle.evict(message, isUrgent: true, isForPressure: false, now: now)
             }
         }
+    }
+
+    /// A pod that is ending already is only hurried.
+    private mutating func countEviction(of uid: String, for signal: String) {
+        if pods[uid]?.lifecycle.isEnding == false { effects.append(.evicted(signal: signal)) }
     }
 }

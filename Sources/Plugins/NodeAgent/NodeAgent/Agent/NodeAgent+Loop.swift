@@ -16,6 +16,7 @@ enum AgentMessage: Sendable {
     case stopPods(CheckedContinuation<Void, Never>)
     /// Stops the core, and asks for the pods as it leaves them.
     case freeze(CheckedContinuation<[PodSnapshot], Never>)
+    case countVolumes(Watched<VolumeCounts?>)
     case cancelled
 }
 
@@ -60,6 +61,8 @@ extension NodeAgent {
                     await feed(.stopping, &state, &group)
                     let core = state.core
                     done.resume(returning: currentPods.compactMap { core.snapshot(of: $0.uid) })
+                case .countVolumes(let answer):
+                    answer.update { [counts = state.core.volumeCounts] in $0 = counts }
                 case .cancelled: return
                 }
             }
@@ -235,6 +238,7 @@ extension NodeAgent {
             (succeeded ? metrics.volumeSetup : metrics.failedVolumeSetup)
                 .observe(from: since, to: .now())
         case .startTimed(let since): metrics.containerStart.observe(from: since, to: .now())
+        case .evicted(let signal): metrics.evicted(for: signal)
         case .shutdownDone: isShutDown.update { $0 = true }
         case .log(let warning): configuration.log.warning(warning)
         }

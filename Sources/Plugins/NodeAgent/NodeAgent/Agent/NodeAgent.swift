@@ -29,6 +29,8 @@ public final class NodeAgent: Sendable {
         public var logRoot: String?
         /// Nil serves no HTTPS port.
         public var port: KubeletPort?
+        /// What `/metrics` shows beside the agent's own figures.
+        package var metrics: (any MetricSource)?
         /// What hostPath volumes must not show.
         public var hiddenPaths: [String]
         /// Paths of the host that hostPath and local volumes reach under other names.

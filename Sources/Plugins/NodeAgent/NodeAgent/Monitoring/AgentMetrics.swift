@@ -1,6 +1,7 @@
 import AgentCore
 import Basics
 import Objects
+import Resources
 import Views
 
 /// What the agent counts about its own work, under the names of the kubelet's metrics.
@@ -26,6 +27,10 @@ final class AgentMetrics: MetricSource {
     private let pods: Locked<[String: PodCounts]> = Locked([:])
     /// By the series' labels.
     private let terminations: Locked<[String: UInt64]> = Locked([:])
+    /// By signal.
+    private let evictions: Locked<[String: UInt64]> = Locked([:])
+
+    func evicted(for signal: String) { evictions.withLock { $0[signal, default: 0] += 1 } }
 
     func ended(_ container: RuntimeContainer, _ spec: ContainerDescription) {
         guard case .exited(let code, _) = container.state else { return }
@@ -83,6 +88,13 @@ final class AgentMetrics: MetricSource {
             text.sample(
                 "kubelet_terminated_containers_total", .counter, "Containers that have ended.",
                 labels: labels, value: "\(count)")
+        }
+        // Each series begins at 0, or `rate` would miss the first eviction.
+        let evicted: [String: UInt64] = evictions.withLock { $0 }
+        for signal in Eviction.signals {
+            text.sample(
+                "kubelet_evictions", .counter, "Pods that the node has evicted.",
+                labels: "eviction_signal=\"\(signal)\"", value: "\(evicted[signal] ?? 0)")
         }
         text.histogram(
             "kubelet_pod_start_duration_seconds",

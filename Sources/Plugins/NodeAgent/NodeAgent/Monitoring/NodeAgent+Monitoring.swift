@@ -2,6 +2,7 @@ import AgentCore
 import Basics
 import Documents
 import HTTP
+import Host
 package import Objects
 import PodRuntime
 import Resources
@@ -78,10 +79,26 @@ extension NodeAgent {
         case "metrics":
             let usage: NodeUsage = try await sampler.withDisks(sampler.sample(currentPods))
             let sources: [(any MetricSource)?] = [
-                metrics, ProcessMetrics(), runtime as? any MetricSource,
+                metrics, ProcessMetrics(), runtime as? any MetricSource, configuration.metrics,
             ]
-            return usage.agentMetrics + MetricsText(of: sources.compactMap { $0 }).text
+            var text = MetricsText(of: sources.compactMap { $0 })
+            await writeVolumeCounts(to: &text)
+            return usage.agentMetrics + text.text
         default: return nil
+        }
+    }
+
+    /// Only the pod loop knows them. If it hangs, the other series are still served.
+    private func writeVolumeCounts(to text: inout MetricsText) async {
+        let answer = Watched<VolumeCounts?>(nil)
+        mailbox.post(.countVolumes(answer))
+        await answer.wait(milliseconds: 2_000) { $0 != nil }
+        guard let counts: VolumeCounts = answer.value else { return }
+        for (state, count) in [("actual", counts.actual), ("desired", counts.desired)] {
+            text.sample(
+                "volume_manager_total_volumes", .gauge,
+                "Volumes that pods use (desired), and those that are set up (actual).",
+                labels: "state=\"\(state)_state_of_world\"", value: "\(count)")
         }
     }
 }

@@ -76,6 +76,9 @@ public struct Cgroup: Sendable {
         usage.workingSetBytes = max(0, usage.memoryBytes - inactive)
         usage.rssBytes = memory[isV2 ? "anon" : "total_rss"]
         usage.cacheBytes = memory[isV2 ? "file" : "total_cache"]
+        usage.swapBytes =
+            isV2
+            ? KernelFile(path("memory.swap.current")).number : memory.numbers("total_swap").first
         usage.pageFaults = memory[isV2 ? "pgfault" : "total_pgfault"]
         usage.majorPageFaults = memory[isV2 ? "pgmajfault" : "total_pgmajfault"]
         usage.threads = number("pids.current")

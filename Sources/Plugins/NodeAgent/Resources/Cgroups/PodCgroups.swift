@@ -1,4 +1,4 @@
-import Basics
+public import Basics
 import Documents
 import Glibc
 import Host
@@ -17,6 +17,7 @@ public struct PodCgroups: Sendable {
     private typealias Levels = [String]
 
     private static let classes: [Levels] = [[], ["burstable"], ["besteffort"]]
+    private static let timeBounds: [Double] = Histogram.doubling(from: 0.001, count: 14)
 
     private let name: String
     /// False in somebody else's runtime, where all pods share one cgroup.
@@ -25,6 +26,9 @@ public struct PodCgroups: Sendable {
     /// What the node's cgroup is in.
     private let base: Cgroup
     private let weighing: Locked<Void> = Locked(())
+    private let createTimes = Histogram(PodCgroups.timeBounds)
+    private let updateTimes = Histogram(PodCgroups.timeBounds)
+    private let destroyTimes = Histogram(PodCgroups.timeBounds)
 
     /// `usesSystemd` is the runtime's driver. If somebody else's does not tell, systemd is assumed
     /// wherever it runs.
@@ -88,6 +92,9 @@ public struct PodCgroups: Sendable {
                 description: "spec.resources.limits is not supported with --runtime cri")
         }
         let (levels, limits) = (Self.levels(of: pod), CgroupLimits(pod.spec))
+        let start = MonotonicTime.now()
+        let times: Histogram = directory(levels) == nil ? createTimes : updateTimes
+        defer { times.observe(from: start, to: .now()) }
         if let slice = slice(levels) {
             try slice.set(Slice.properties(limits))
         } else {
@@ -132,6 +139,8 @@ public struct PodCgroups: Sendable {
     /// Also kills what the runtime lost track of, as when it died while creating a container.
     public func remove(pod uid: String) {
         guard isPrivate else { return }
+        let start = MonotonicTime.now()
+        defer { destroyTimes.observe(from: start, to: .now()) }
         for levels in Self.classes.map({ $0 + ["pod" + uid] }) {
             for _ in 0..<100 {
                 let left = directory(levels).map(Self.processes) ?? []
@@ -160,4 +169,18 @@ public struct PodCgroups: Sendable {
 
     /// Removes the node's cgroup, unless processes are left in it.
     public func removeAll() { if isPrivate { remove([]) } }
+}
+
+extension PodCgroups: MetricSource {
+    public func write(to text: inout MetricsText) {
+        guard isPrivate else { return }
+        let operations: [(String, Histogram)] = [
+            ("create", createTimes), ("destroy", destroyTimes), ("update", updateTimes),
+        ]
+        for (operation, times) in operations {
+            text.histogram(
+                "kubelet_cgroup_manager_duration_seconds", "Changes of pods' cgroups.",
+                labels: "operation_type=\"\(operation)\"", times)
+        }
+    }
 }

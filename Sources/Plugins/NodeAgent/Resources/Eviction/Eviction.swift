@@ -6,6 +6,17 @@ import Views
 
 /// Chooses the pods that a node evicts. Pure.
 public enum Eviction {
+    /// A pod's own limits on its storage, by the kubelet's names for their eviction signals.
+    public enum StorageLimit: String, Sendable, CaseIterable {
+        case emptyDir = "emptydirfs.limit"
+        case container = "ephemeralcontainerfs.limit"
+        case pod = "ephemeralpodfs.limit"
+    }
+
+    /// The names of all causes of an eviction.
+    public static let signals: [String] =
+        PressureSignal.allCases.map(\.rawValue) + StorageLimit.allCases.map(\.rawValue)
+
     private static let storage: String = "ephemeral-storage"
 
     /// Static pods and those of the system priority classes are never evicted.
@@ -39,24 +50,28 @@ public enum Eviction {
     }
 
     /// Describes the storage limit that the pod exceeds, if it does.
-    public static func storageExcess(_ usage: PodUsage) -> String? {
+    public static func storageExcess(_ usage: PodUsage) -> (limit: StorageLimit, message: String)? {
         let spec: CoreV1.PodSpec = CoreV1.Pod(usage.pod).spec
         for volume in spec.volumes {
             guard let limit = Quantity(volume.emptyDir.sizeLimit), limit.value > 0,
                 let found = usage.volumes.first(where: { $0.name == volume.name }),
                 found.used.bytes > limit.value
             else { continue }
-            return "The emptyDir \"\(volume.name)\" exceeds its sizeLimit of \(limit)"
+            return (.emptyDir, "The emptyDir \"\(volume.name)\" exceeds its sizeLimit of \(limit)")
         }
         for container in spec.allContainers {
             guard let limit = Quantity(container.resources.limits[storage]), limit.value > 0,
                 let found = usage.containers.first(where: { $0.name == container.name }),
                 (found.writableLayer + found.logs).bytes > limit.value
             else { continue }
-            return "The container \(container.name) exceeds its \(storage) limit of \(limit)"
+            return (
+                .container,
+                "The container \(container.name) exceeds its \(storage) limit of \(limit)"
+            )
         }
         let total: Int64 = PodResources(spec).ofContainers(.limits)[storage]?.value ?? 0
         guard total > 0, usage.ephemeralStorage.bytes > total else { return nil }
-        return "The pod exceeds its total \(storage) limit of \(quantityText(total, of: storage))"
+        let limit: String = quantityText(total, of: storage)
+        return (.pod, "The pod exceeds its total \(storage) limit of \(limit)")
     }
 }

@@ -13,6 +13,7 @@ extension NodeUsage {
         compute.workingSetBytes = memory.capacity - memory.available
         compute.rssBytes = info["AnonPages"] * 1_024
         compute.cacheBytes = info["Cached"] * 1_024
+        compute.swapBytes = (info["SwapTotal"] - info["SwapFree"]) * 1_024
         let enclosing = EnclosingCgroup()
         let allowed: Int64 = enclosing.memoryBytes(of: memory.capacity)
         if allowed < memory.capacity, let own: ComputeUsage = enclosing.usage() {
@@ -20,6 +21,7 @@ extension NodeUsage {
             memory = Supply(capacity: allowed, available: free)
             (compute.memoryBytes, compute.workingSetBytes) = (own.memoryBytes, own.workingSetBytes)
             (compute.rssBytes, compute.cacheBytes) = (own.rssBytes, own.cacheBytes)
+            compute.swapBytes = own.swapBytes
         }
         let tasks: Substring? = KernelFile("/proc/loadavg").rows.first?.dropFirst(3).first
         compute.threads = Int64(tasks?.split(separator: "/").last ?? "") ?? 0

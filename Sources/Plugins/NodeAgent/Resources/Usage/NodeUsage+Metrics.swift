@@ -42,6 +42,7 @@ private struct Series {
         add("container_memory_usage_bytes", "Memory including page cache.", usage.memoryBytes)
         add("container_memory_rss", "Anonymous memory in bytes.", usage.rssBytes)
         add("container_memory_cache", "Page cache in bytes.", usage.cacheBytes)
+        if let swap: Int64 = usage.swapBytes { add("container_memory_swap", "Swap in use.", swap) }
         add("container_threads", "Number of threads.", usage.threads)
         add("container_last_seen", "Unix time of this sample.", milliseconds / 1_000)
     }

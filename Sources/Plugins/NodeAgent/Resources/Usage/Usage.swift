@@ -14,6 +14,8 @@ public struct ComputeUsage: Sendable, Hashable {
     public var workingSetBytes: Int64 = 0
     public var rssBytes: Int64 = 0
     public var cacheBytes: Int64 = 0
+    /// Nil if it is not measured.
+    public var swapBytes: Int64?
     public var pageFaults: Int64 = 0
     public var majorPageFaults: Int64 = 0
     public var threads: Int64 = 0
@@ -29,6 +31,9 @@ public struct ComputeUsage: Sendable, Hashable {
         var sum: ComputeUsage = left
         for field in fields {
             sum[keyPath: field] = left[keyPath: field].saturatingAdd(right[keyPath: field])
+        }
+        if let swap: Int64 = right.swapBytes {
+            sum.swapBytes = swap.saturatingAdd(left.swapBytes ?? 0)
         }
         return sum
     }

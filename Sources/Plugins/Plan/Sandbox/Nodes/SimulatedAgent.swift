@@ -173,7 +173,9 @@ final class SimulatedAgent {
             node.disk.pods[uid] = nil
             node.disk.reads[uid] = nil
         case .forget(let pod): (interruptions[pod.uid], node.unstarted[pod.uid]) = (nil, nil)
-        case .mirror, .showPressures, .volumesTimed, .startTimed, .log, .shutdownDone: break
+        case .mirror, .showPressures, .volumesTimed, .startTimed, .evicted, .log,
+            .shutdownDone:
+            break
         }
     }
 
