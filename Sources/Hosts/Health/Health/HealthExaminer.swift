@@ -32,6 +32,8 @@ package final class HealthExaminer: Sendable {
         /// Nil while the examination runs.
         var expiry: MonotonicTime?
         var last: HealthReport?
+        /// Until then, a scrape asks for no examination.
+        var scrapePause: MonotonicTime?
         /// The next examination starts with this one, which has visited nothing.
         var survey: ObjectSurvey = ObjectSurvey()
         var ring: (peers: [ProbePeer], expiry: MonotonicTime)?
@@ -171,9 +173,16 @@ package final class HealthExaminer: Sendable {
 }
 
 extension HealthExaminer: MetricSource {
-    /// A scrape cannot wait, so it gets what the one before it has asked for.
+    private static let scrapePauseMilliseconds: UInt64 = 5_000
+
+    /// A scrape cannot wait, so it gets what an earlier one has asked for.
     package func write(to text: inout MetricsText) {
         state.withLock { $0.last }?.write(to: &text)
-        _ = examination()
+        let isDue: Bool = state.withLock { state in
+            if let end: MonotonicTime = state.scrapePause, .now() < end { return false }
+            state.scrapePause = .now().advanced(milliseconds: Self.scrapePauseMilliseconds)
+            return true
+        }
+        if isDue { _ = examination() }
     }
 }

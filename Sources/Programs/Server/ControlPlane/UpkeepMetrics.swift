@@ -5,7 +5,7 @@ import Replica
 import ReplicaCore
 import Store
 
-/// What an operator's alerts watch: backups, certificates, alarms and the number of voters.
+/// What an operator's alerts watch: backups, certificates, alarms and the quorum.
 struct UpkeepMetrics: MetricSource {
     private static let refreshMilliseconds: UInt64 = 60_000
 
@@ -21,6 +21,10 @@ struct UpkeepMetrics: MetricSource {
         text.gauge(
             "martlet_store_voters", "Members that vote.",
             status.members.count { !status.learners.contains($0.id) })
+        // kube-prometheus drops the `etcd_server_*` series from what it reads on the API port.
+        text.gauge(
+            "martlet_store_in_quorum", "Whether this member votes and has a leader.",
+            status.leaderID != 0 && !status.isLearner)
         for (kind, label) in [(AlarmChange.Kind.noSpace, "NOSPACE"), (.corrupt, "CORRUPT")] {
             text.sample(
                 "martlet_store_alarms", .gauge, "Members that have raised the alarm.",
