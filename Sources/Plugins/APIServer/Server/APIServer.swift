@@ -53,6 +53,8 @@ public final class APIServer: Sendable {
         public var bodyMemoryBytes: Int = 512 << 20
         /// The memory for the connections of all authenticated users together.
         public var connectionMemoryBytes: Int = 4 << 30
+        /// What `/metrics` shows beside the API server's own figures.
+        package var metrics: [any MetricSource] = []
         /// One line for the server's log.
         public var log: Logger = .silent
         /// Tests give one of another size.
@@ -161,10 +163,10 @@ public final class APIServer: Sendable {
 
     private func metricsPage() async -> String {
         let status = try? await service.store.status()
-        var page = MetricsText(of: [metrics, ProcessMetrics(), AllocationMetrics()])
+        var page = MetricsText(
+            of: [metrics, ProcessMetrics(), AllocationMetrics()] + options.metrics)
         if let status {
             page.gauge("martlet_store_revision", "Newest revision of the store.", status.revision)
-            page.gauge("martlet_store_file_bytes", "Size of the keyspace file.", status.fileBytes)
         }
         let routes: [String: AggregatedRoute] = aggregated.withLock { $0 }
         for route in routes.values {

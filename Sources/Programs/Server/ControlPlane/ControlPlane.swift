@@ -33,6 +33,8 @@ struct ControlPlane {
     /// Nil on an external etcd.
     var admin: (any StoreAdmin)?
     var isOutOfService: @Sendable () -> Bool = { false }
+    /// Those of the replica and its upkeep; none on an external etcd.
+    var storeMetrics: [any MetricSource] = []
     /// Set by `serve`.
     let api: Locked<APIServer?> = Locked(nil)
 
@@ -71,6 +73,10 @@ struct ControlPlane {
             try hostFiles.joined?.ownServer?.name ?? replica.name
         if let count = kubernetes.idleTunnels { options.tunnels.idleMax = count }
         let sessions: Sessions? = try acceptDashboardSessions(&options)
+        let health = HealthExaminer(
+            name: options.tunnels.serverName, store: store, admin: admin, directory: directory,
+            providers: { await signIn?.providerProblems() ?? [] })
+        options.metrics = storeMetrics + [health]
         let server = APIServer(store: store, cache: cache, options: options)
         api.withLock { $0 = server }
         let join: JoinService? = try await joinService(server)
@@ -80,9 +86,6 @@ struct ControlPlane {
         var services = PortServices()
         services.streams = relay.streams
         services.routes = [relay.route, RestoredVolumes.Offer(directory).route]
-        let health = HealthExaminer(
-            name: options.tunnels.serverName, store: store, admin: admin, directory: directory,
-            providers: { await signIn?.providerProblems() ?? [] })
         services.routes.append(health.providersRoute)
         if let join {
             services.isRevoked = join.isRevoked

@@ -74,7 +74,11 @@ package struct ServerProcess {
                     hostFiles: hostFiles, replica: replica, store: store, log: log,
                     kubernetes: kubernetes, settings: settings, limits: limits,
                     snapshotFolder: snapshots.folder, admin: admin,
-                    isOutOfService: { running.isOutOfService }
+                    isOutOfService: { running.isOutOfService },
+                    storeMetrics: [
+                        running,
+                        UpkeepMetrics(directory: directory, replica: running, backups: backups),
+                    ]
                 ).withEncryption()
             }
             apiPort = try await plane?.serve(APIServer.eventLoops, until: stop)
