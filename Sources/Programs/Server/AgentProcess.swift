@@ -85,6 +85,10 @@ package struct AgentProcess {
         configuration.port = try kubeletPort(
             configuration.settings, runtime.host,
             podRange: joined == nil ? network.clusterRange : nil)
+        let certificates = NodeCertificateMetrics(
+            client: tls.certificate, clientFailures: membership?.renewalFailures)
+        configuration.port = configuration.port.map(certificates.observing)
+        configuration.metrics = certificates
         let shared = AgentSettings(hostFiles, joined, flags: kubernetes, isSupervised: link != nil)
         configuration.volumeTrashSeconds = shared.initialTrashSeconds
         configuration.gate = GateCaller(store)

@@ -1,4 +1,4 @@
-import Basics
+package import Basics
 package import Credentials
 import Glibc
 import HTTP
@@ -16,6 +16,9 @@ package import Supervisor
 /// was switched off until its certificates had expired.
 package actor HostMembership {
     private static let renewalSeconds: Int64 = 120 * 86_400
+
+    /// The registrations that have failed while the certificates were due for renewal.
+    package nonisolated let renewalFailures: Counter = Counter()
 
     private let hostFiles: StoredHost
     private var directory: DataDirectory { hostFiles.directory }
@@ -123,6 +126,7 @@ package actor HostMembership {
                 link?.send(.waiting("for a server: \(error)"))
             }
             lastFailure = "\(error)"
+            if await isRenewalDue() { renewalFailures.add() }
             return false
         }
     }
