@@ -1,5 +1,6 @@
-# Prometheus rules for the /metrics page of every server's store port, scraped as the job
-# "martlet". With several clusters, add your cluster label to each aggregation.
+# Prometheus rules for the /metrics page of every server's API port, under any job name. With
+# several clusters, add your cluster label to each aggregation, and repeat MartletHasNoQuorum
+# with a selector for each.
 groups:
 - name: martlet
   rules:
@@ -27,18 +28,18 @@ groups:
   - alert: MartletMemberIsDown
     expr: >-
       min by (job, member) (martlet_store_voter_up) == 0
-      or (sum by (job) (etcd_server_has_leader{job="martlet"} * (1 - etcd_server_is_learner))
+      or (sum by (job) (martlet_store_in_quorum)
       < max by (job) (martlet_store_voters) unless on (job) martlet_store_voter_up)
     for: 5m
     labels: {severity: warning}
     annotations:
       summary: The voting member {{ $labels.member }} is down or cut off.
   - alert: MartletHasNoQuorum
-    expr: absent(etcd_server_is_leader{job="martlet"} == 1)
+    expr: absent(martlet_store_in_quorum == 1)
     for: 1m
     labels: {severity: critical}
     annotations:
-      summary: The store has no leader, so the cluster takes no writes.
+      summary: No server reports a leader of the store, without which the cluster takes no writes.
   - alert: MartletNodeIsUnhealthy
     expr: max by (job) (martlet_cluster_faults{check="nodes"}) > 0
     for: 5m

@@ -1,10 +1,25 @@
-"""A reader of Prometheus' text format that takes nothing but what the format allows."""
+"""A strict reader of Prometheus' text format, and a client of a Prometheus server."""
 
+import http.client
+import json
 import re
+import urllib.parse
 
 NAME = r"[a-zA-Z_:][a-zA-Z0-9_:]*"
 SAMPLE = re.compile(rf"^({NAME})(?:\{{(.*)\}})? (\S+)$")
 LABEL = re.compile(rf'({NAME})="((?:[^"\\]|\\.)*)"(?:,|$)')
+
+
+def query(address: str, port: int, expression: str) -> list[dict]:
+    """The series of an instant query. Fails the test while the server does not answer."""
+    connection = http.client.HTTPConnection(address, port, timeout=30)
+    try:
+        connection.request("GET", "/api/v1/query?query=" + urllib.parse.quote(expression))
+        return json.load(connection.getresponse())["data"]["result"]
+    except ConnectionError as error:
+        raise AssertionError(f"Prometheus does not answer: {error}") from error
+    finally:
+        connection.close()
 
 
 class Metrics:

@@ -9,7 +9,6 @@ import socket
 import ssl
 import subprocess
 import unittest
-import urllib.parse
 
 from api_client import tls_context
 from cluster import Cluster, free_ports, is_gone, run, wait_for
@@ -17,6 +16,7 @@ from hosts import Lan
 from images import require_containerd
 from network import HOST, NetworkCluster, require_isolated_root
 from pods import IDLE, PodTools, container, mount, pod, resource
+from prometheus import query
 
 COUNTER = "i=0; while :; do echo line-$((i += 1)); sleep 0.3; done"
 
@@ -104,8 +104,15 @@ class NodeOfUp(PodTools, unittest.TestCase):
 
     def test_prometheus_scrapes_the_node(self):
         probe = {"exec": {"command": ["true"]}, "periodSeconds": 1, "timeoutSeconds": 30}
-        self.create(pod("watched", container(IDLE, readinessProbe=probe)))
-        self.addCleanup(self.cluster.kubectl, "delete", "pod", "watched")
+        mounts = [mount("v", "/v")]
+        self.create(
+            pod("watched", container(IDLE, readinessProbe=probe, volumeMounts=mounts),
+                volumes=[{"name": "v", "emptyDir": {}}]),
+            pod("stuck", container(IDLE, volumeMounts=mounts), automountServiceAccountToken=False,
+                volumes=[{"name": "v", "configMap": {"name": "absent"}}]),
+            pod("flood", container("head -c 3000000 /dev/zero >/v/f; " + IDLE, volumeMounts=mounts),
+                volumes=[{"name": "v", "emptyDir": {"sizeLimit": "1Mi"}}]))
+        self.addCleanup(self.cluster.kubectl, "delete", "pod", "watched", "stuck", "flood")
         self.ready("watched")
         folder, port = pathlib.Path(self.cluster.scratch), free_ports(1)
         job = {"scheme": "https",
@@ -124,24 +131,24 @@ class NodeOfUp(PodTools, unittest.TestCase):
             stderr=subprocess.DEVNULL))
         self.addCleanup(server.kill)
 
-        def found(query):
-            connection = http.client.HTTPConnection("127.0.0.1", port, timeout=30)
-            try:
-                connection.request("GET", "/api/v1/query?query=" + urllib.parse.quote(query))
-                return json.load(connection.getresponse())["data"]["result"]
-            except ConnectionError:
-                return None
-            finally:
-                connection.close()
-
-        for query in [
+        for expression in [
                 f"sum(up) == {len(paths)}", 'kubelet_node_name{node="node-1"}',
                 "kubelet_running_pods >= 1", "kubelet_pod_start_duration_seconds_count >= 1",
                 'kubelet_runtime_operations_total{operation_type="run_podsandbox"} >= 1',
                 "kubelet_pleg_relist_duration_seconds_bucket", "process_resident_memory_bytes",
+                "kubelet_pleg_relist_interval_seconds_sum > 0",
+                'kubelet_cgroup_manager_duration_seconds_count{operation_type="create"} >= 2',
+                'kubelet_evictions{eviction_signal="emptydirfs.limit"} == 1',
+                'kubelet_evictions{eviction_signal="memory.available"} == 0',
+                'volume_manager_total_volumes{state="actual_state_of_world"} >= 1',
+                'volume_manager_total_volumes{state="desired_state_of_world"} - ignoring (state)'
+                ' volume_manager_total_volumes{state="actual_state_of_world"} == 1',
+                "kubelet_certificate_manager_client_ttl_seconds > 86400 * 30",
+                "kubelet_certificate_manager_server_ttl_seconds > 86400 * 30",
+                "kubelet_server_expiration_renew_errors == 0", 'container_memory_swap{id="/"}',
                 'prober_probe_total{pod="watched",probe_type="Readiness",result="successful"}',
                 'container_memory_working_set_bytes{job="/metrics/cadvisor",pod="watched"} > 0']:
-            wait_for(query, lambda query=query: found(query), every=0.5)
+            wait_for(expression, lambda text=expression: query("127.0.0.1", port, text), every=0.5)
 
     def test_a_collector_finds_logs_and_the_host_keeps_its_folders(self):
         paths = {"all": "/var/log", "pods": "/var/log/pods", "containers": "/var/log/containers"}

@@ -17,9 +17,7 @@ HEALTHY = {
     'martlet_store_alarms{type="NOSPACE",': "0x180",
     'martlet_certificate_expiration_timestamp_seconds{file="pki/ca.crt",': f"{90 * DAY}x180",
     "martlet_store_voters{": "3x180",
-    "etcd_server_has_leader{": "1x180",
-    "etcd_server_is_learner{": "0x180",
-    "etcd_server_is_leader{": "0x180",
+    "martlet_store_in_quorum{": "1x180",
 }
 
 
@@ -28,8 +26,6 @@ def case(firing, changes=None, servers="abc", changed="abc"):
     series = []
     for server in servers:
         for name, values in HEALTHY.items():
-            if (name, server) == ("etcd_server_is_leader{", "a"):
-                values = "1x180"
             for part, other in (changes or {}).items():
                 if part in name and server in changed:
                     values = other
@@ -63,7 +59,7 @@ class AlertTests(unittest.TestCase):
             case(["MartletStoreAlarm"], {"alarms": "1x180"}, changed="b"),
             case(["MartletCertificateExpires"], {"certificate": f"{20 * DAY}x180"}, changed="c"),
             case(["MartletMemberIsDown"], servers="ab"),
-            case(["MartletMemberIsDown", "MartletHasNoQuorum"], {"_leader": "0x180"}),
+            case(["MartletMemberIsDown", "MartletHasNoQuorum"], {"in_quorum": "0x180"}),
             case(["MartletHasNoQuorum"], servers=""),
         ]
         self.assertIn("SUCCESS", evaluate(tests))
