@@ -9,6 +9,18 @@ struct FlagSourcesTests {
         FlagSources(command, commandLine: typed, workingDirectory: "/here")
     }
 
+    @Test func aFileRestoresOnlyOnce() {
+        var start = sources("--config=/file", of: .server)
+        start.config = .init(["--cluster-init", "--restore=/a", "--as-copy"])
+        #expect(start.merged().flags.names == ["config", "cluster-init", "restore", "as-copy"])
+        for _ in 1...2 {
+            start.remembered = start.merged().remembered
+            #expect(start.merged().flags.names == ["config", "cluster-init"])
+        }
+        start.config = .init(["--cluster-init", "--restore=/b"])
+        #expect(start.merged().flags.value(of: "restore") == "/b")
+    }
+
     @Test func theFirstSourceDecidesAndARestartChangesNothing() {
         let names = ["disable", "api-port", "publish", "dns-upstream"]
         for seed in 0..<UInt64(300) {

@@ -96,6 +96,9 @@ package struct FlagSources: Sendable {
         let stated: [String: RememberedFlags.Origin] = merged.sources
             .filter { table[$0.key]?.memory != .once }.compactMapValues(\.origin)
         merged.remembered.origins = (rest.origins ?? [:]).merging(stated) { $1 }
+        merged.remembered.restoredFrom =
+            merged.sources["restore"] == .configFile
+            ? config.flags.value(of: "restore") : remembered.restoredFrom
         if configPath != nil {
             (merged.remembered.configValues, merged.remembered.configFolder) = (
                 configValues, folder
@@ -123,11 +126,20 @@ package struct FlagSources: Sendable {
     /// A value that was edited in it is a later change, and counts.
     private func countsInConfig(_ name: String) -> Bool {
         let key: String = table.key(of: name)
-        if isOutdatedByCommandLine(key) { return false }
+        if isOutdatedByCommandLine(key) || isOfFinishedRestore(key) { return false }
         guard !isConfigGiven else { return true }
         guard !kind.names.contains(key) else { return false }
         let isEdited: Bool = remembered.configValues.map { $0[key] != configValues[key] } ?? false
         return isEdited || !overridesConfig(name)
+    }
+
+    /// A service reads its file at every start, but the host is restored from it only once.
+    private func isOfFinishedRestore(_ key: String) -> Bool {
+        guard let done: String = remembered.restoredFrom, done == config.flags.value(of: "restore")
+        else { return false }
+        // Without a repository, the password has only opened the source.
+        return table[key]?.section == .restoring
+            || key == "backup-password-file" && !config.names.contains("backup-repository")
     }
 
     /// If the command line says how the host joins, what the file said at first does not count.

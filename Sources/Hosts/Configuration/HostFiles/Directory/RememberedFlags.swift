@@ -16,6 +16,8 @@ package struct RememberedFlags: Codable, Sendable, Equatable {
     package var configValues: [String: [String]]?
     /// What the relative paths in that file start from.
     package var configFolder: String?
+    /// The `restore` of that file which has been carried out.
+    package var restoredFrom: String?
     /// Only a local cluster remembers variables.
     package var environment: RememberedEnvironment = RememberedEnvironment { _ in nil }
 
