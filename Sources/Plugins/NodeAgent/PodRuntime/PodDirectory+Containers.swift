@@ -89,7 +89,7 @@ extension PodDirectory {
         Files.remove(folder(container.name, container.attempt))
         let log: String = logPath(container: container.name, attempt: container.attempt)
         Files.remove(log)
-        for index in 1...LogFile.rotatedMax { Files.remove("\(log).\(index)") }
+        for file in LogFile.rotated(log) { Files.remove(file) }
         try withdrawLogLinks(prefix: "\(container.name)/\(container.attempt).log")
     }
 

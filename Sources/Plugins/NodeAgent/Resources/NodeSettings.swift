@@ -39,6 +39,12 @@ public struct NodeSettings: Sendable {
     /// The CredentialProviderConfig, and the folder of the programs that it names.
     public var providerConfiguration: String?
     public var providerPrograms: String?
+    public var containerLogs: LogLimits = LogLimits()
+    /// Whether a cloud controller manager initializes the Node and keeps its addresses.
+    public var hasCloudProvider: Bool = false
+    public var providerID: String?
+    /// The cluster's, which no argument sets. Nil for the default.
+    package var nodePorts: ClosedRange<Int>?
 
     public init() {}
 
@@ -102,6 +108,20 @@ public struct NodeSettings: Sendable {
         case "tls-private-key-file": keyFile = try Self.absolute(value)
         case "image-credential-provider-config": providerConfiguration = try Self.absolute(value)
         case "image-credential-provider-bin-dir": providerPrograms = try Self.absolute(value)
+        case "container-log-max-size":
+            containerLogs.bytesMax = Int(clamping: try Self.quantity(value).value)
+            guard containerLogs.bytesMax >= 1_024 else { throw Self.expected("1Ki or more", value) }
+        case "container-log-max-files":
+            guard let count = Int(value), (2...100).contains(count) else {
+                throw Self.expected("a number from 2 to 100", value)
+            }
+            containerLogs.filesMax = count
+        case "cloud-provider":
+            guard ["external", ""].contains(value) else { throw Self.expected("external", value) }
+            hasCloudProvider = !value.isEmpty
+        case "provider-id":
+            guard value.utf8.count <= 1_024 else { throw Self.expected("a provider's id", value) }
+            providerID = value.isEmpty ? nil : value
         case "port": port = Int(try Self.number(value, 65_535))
         case "address":
             guard IPAddress(value) != nil else { throw Self.expected("an IP address", value) }
@@ -224,6 +244,9 @@ public struct NodeSettings: Sendable {
         json["imageGCLowThresholdPercent"] = .integer(100 - Int64(imageCollectionEnd.percent ?? 0))
         json["imageMinimumGCAge"] = .string("\(imageAgeMilliseconds)ms")
         json["allowedUnsafeSysctls"] = .array(unsafeSysctls.map { .string($0) })
+        json["containerLogMaxSize"] = .string("\(containerLogs.bytesMax)")
+        json["containerLogMaxFiles"] = .integer(Int64(containerLogs.filesMax))
+        json["providerID"] = providerID.map(JSON.string)
         json["maxPods"] = .integer(podsMax)
         return json
     }

@@ -2,6 +2,7 @@ import Basics
 import CRI
 import Glibc
 import Host
+import Resources
 import Testing
 
 @Suite final class RuntimeLogTests {
@@ -20,6 +21,22 @@ import Testing
         return sizes
     }
 
+    @Test func aLowerLimitDropsTheOldestFiles() throws {
+        try Files.makeDirectories(directory)
+        var limits = try NodeSettings(
+            arguments: ["container-log-max-size=1Ki", "container-log-max-files=9"]
+        ).containerLogs
+        for round in 1...11 {
+            if round == 11 {
+                #expect(try sizes(in: directory).count == 8)
+                limits.filesMax = 3
+            }
+            try Files.write(Bytes(repeating: 0, count: 1_024 + round), to: directory + "/0.log")
+            #expect(RuntimeLog.rotate(directory + "/0.log", limits))
+        }
+        #expect(try sizes(in: directory) == ["0.log.1": 1_035, "0.log.2": 1_034])
+    }
+
     @Test(arguments: 1...8 as ClosedRange<UInt64>)
     func rotatingOnlyWhenDueEqualsTryingEveryTime(seed: UInt64) throws {
         var random = SeededRandom(seed: seed)
@@ -28,7 +45,7 @@ import Testing
         for _ in 0..<60 {
             // The runtime has not always opened a new file by the next look.
             let isWritten = random.chance(3, in: 4)
-            let size = random.chance(1, in: 4) ? 0 : RuntimeLog.bytesMax - 2 + random.below(6)
+            let size = random.chance(1, in: 4) ? 0 : LogLimits().bytesMax - 2 + random.below(6)
             for folder in [fast, plain] where isWritten {
                 try Files.makeDirectories(folder)
                 try Files.write([], to: folder + "/0.log")
@@ -39,7 +56,7 @@ import Testing
             if mustReopen { #expect(RuntimeLog.rotate(fast + "/0.log")) }
             let left = try sizes(in: fast)
             #expect(try sizes(in: plain) == left)
-            #expect(left.count <= 5 && left["0.log", default: 0] <= RuntimeLog.bytesMax)
+            #expect(left.count <= 5 && left["0.log", default: 0] <= LogLimits().bytesMax)
             answers.insert(mustReopen)
         }
         #expect(answers == [true, false])

@@ -91,6 +91,9 @@ struct NodeReporter: Sendable {
         var annotations: [String: String] = annotations()
         let resources: String = devices.keys.sorted().joined(separator: ",")
         if !resources.isEmpty { annotations[NodeCore.deviceResourcesAnnotation] = resources }
+        if facts.settings.hasCloudProvider {
+            annotations[CloudProvider.addressAnnotation] = hostIPs.joined(separator: ",")
+        }
         for _ in 0..<5 {
             let wall = WallTime.now()
             var node: Object
@@ -113,6 +116,9 @@ struct NodeReporter: Sendable {
             } else {
                 guard let fresh = fresh(wall) else { return false }
                 node = fresh
+            }
+            if let id = facts.settings.providerID, CoreV1.Node(node).spec.providerID.isEmpty {
+                node.json.set(.string(id), at: "spec", "providerID")
             }
             var status = CoreV1.NodeStatus(status(node.status, wall))
             if let images { status.images = images }
@@ -171,6 +177,8 @@ struct NodeReporter: Sendable {
         return seen.devices.merging(earlier) { own, _ in own }
     }
 
+    private var hostIPs: [String] { [facts.hostIP, facts.hostIPv6].filter { !$0.isEmpty } }
+
     private var allLabels: [(String, String)] {
         [
             ("kubernetes.io/hostname", nodeName), ("kubernetes.io/os", "linux"),
@@ -185,6 +193,7 @@ struct NodeReporter: Sendable {
         var spec = CoreV1.NodeSpec()
         spec.podCIDR = runtime.host.podRange.description
         spec.podCIDRs = [spec.podCIDR, runtime.host.ipv6?.podRange.description].compactMap { $0 }
+        if facts.settings.hasCloudProvider { spec.taints = [CloudProvider.taint] }
         let json: JSON = [
             "apiVersion": "v1", "kind": "Node",
             "metadata": ["name": .string(nodeName), "labels": .object(labels)], "spec": spec.json,
@@ -219,14 +228,18 @@ struct NodeReporter: Sendable {
             resources[name] = .string(quantityText(amount, of: name))
         }
         status["allocatable"] = resources
-        let addresses: [JSON] = [facts.hostIP, facts.hostIPv6].filter { !$0.isEmpty }.map {
-            ["type": "InternalIP", "address": .string($0)]
-        }
+        let addresses: [JSON] = hostIPs.map { ["type": "InternalIP", "address": .string($0)] }
         let external: [JSON] = externalAddresses.map {
             ["type": "ExternalIP", "address": .string($0.description)]
         }
         let hostName: JSON = ["type": "Hostname", "address": .string(nodeName)]
-        status["addresses"] = .array(addresses + external + [hostName])
+        // A cloud provider's list stays while it has the address that other nodes route to.
+        let isListed: Bool = CoreV1.NodeStatus(stored).addresses.contains {
+            $0.type == "InternalIP" && $0.address == facts.hostIP
+        }
+        if !facts.settings.hasCloudProvider || !isListed {
+            status["addresses"] = .array(addresses + external + [hostName])
+        }
         let port: JSON = .integer(Int64(state.value.kubeletPort ?? 0))
         status["daemonEndpoints"] = ["kubeletEndpoint": ["Port": port]]
         status["nodeInfo"] = [

@@ -5,7 +5,6 @@ import Host
 /// Reads a container's log, its rotated files first. Blocking.
 package final class LogFile: Sendable {
     private static let chunkBytes = 65_536
-    package static let rotatedMax = 4
 
     private struct State {
         var descriptor: Int32 = -1
@@ -28,10 +27,19 @@ package final class LogFile: Sendable {
         if descriptor >= 0 { close(descriptor) }
     }
 
+    /// The rotated files of a log, newest first. A rotation that is under way leaves a gap of one.
+    package static func rotated(_ path: String) -> [String] {
+        var (found, missing): ([String], Int) = ([], 0)
+        while missing < 4 {
+            let file: String = "\(path).\(found.count + missing + 1)"
+            if Files.exists(file) { found.append(file) } else { missing += 1 }
+        }
+        return found
+    }
+
     /// Goes to the beginning, or to the last `lines` records.
     package func open(tailLines lines: Int64?) {
-        let rotated = (1...Self.rotatedMax).reversed().map { "\(path).\($0)" }
-            .filter(Files.exists)
+        let rotated = Array(Self.rotated(path).reversed())
         state.withLock { state in
             guard let lines else {
                 state.older = rotated
