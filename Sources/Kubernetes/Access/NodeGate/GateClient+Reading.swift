@@ -63,6 +63,7 @@ extension GateClient {
             if [.key(Self.gatewayDefinitionKey), .key(Self.poolKey)].contains(range) {
                 return .everything
             }
+            if CoreDNSConfigMaps.keys.contains(where: { range == .key($0) }) { return .everything }
             if range == AddressLease.Scope.pool.range { return .ifUsed(.addressPool) }
             if GatewayAPI.newerKinds.contains(where: { Self.lies(range, in: $0) }) {
                 return .ifUsed(.newerGatewayKinds)

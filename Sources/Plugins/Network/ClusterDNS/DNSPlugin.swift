@@ -31,7 +31,7 @@ public struct DNSPlugin: Sendable {
             return NIOLoopBound(
                 DNSService(resolver: Resolver(zone: zone), forwarder: forwarder), eventLoop: loop)
         }.get()
-        let compiler = ZoneCompiler(memory)
+        let compiler = ZoneCompiler(memory, domain: zone.domain)
         if let first {
             await DNSPlugin(service: service, compiler: compiler, listeners: []).observe(
                 first.view, first.changes)
@@ -63,6 +63,11 @@ public struct DNSPlugin: Sendable {
     /// See `Resolver.replace(hostsFile:)`.
     package func replace(hostsFile text: String) {
         service.eventLoop.execute { service.value.resolver.replace(hostsFile: text) }
+    }
+
+    /// See `Resolver.replace(custom:)`.
+    package func replace(custom: [CustomNames]) {
+        service.eventLoop.execute { service.value.resolver.replace(custom: custom) }
     }
 
     /// Keeps the lookups that fail on the board, until the server stops.

@@ -79,6 +79,62 @@ struct ResolverTests {
         #expect(try joined.ask(query("a.localhost")) == nil)
     }
 
+    @Test func theUsersNamesAndRewritesAreAnswered() throws {
+        var resolver = try Resolver()
+        resolver.put("web", ["clusterIP": "10.96.1.1"])
+        let custom = CustomNames([
+            "Corefile": """
+            .:53 {
+                errors # comment
+                hosts /etc/coredns/NodeHosts {
+                    192.0.2.5 NAS.test
+                    fallthrough
+                }
+                forward . /etc/resolv.conf
+                log
+            }
+            """,
+            "NodeHosts": "192.0.2.6 node",
+            "a.override": """
+            rewrite name shop.test web\(suffix)
+            rewrite name suffix .old.test \(suffix) answer auto
+            rewrite stop {
+                name regex ^(.*)[.]x[.]test[.]$ {1}\(suffix)
+                answer name a b
+            }
+            rewrite name alias.test out.test
+            rewrite type A AAAA
+            """,
+            "b.server": "zone.test:53 {\n rewrite name substring other nas\n}", "c.server": "{",
+        ])
+        #expect(
+            custom.problems.map { $0.prefix(10) } == ["Corefile: ", "a.override", "c.server: "])
+        #expect(try resolver.ask(query("shop.test")) == nil)
+        resolver.replace(custom: [custom])
+        let names = ["nas.test": 5, "node": 6, "Shop.test": 1, "web.old.test": 1, "web.x.test": 1]
+        for (name, last) in names {
+            let answers = try #require(try resolver.ask(query(name))).answers
+            #expect(answers.map { "\($0.name)\($0.data[3])" } == ["\(name).\(last)"])
+        }
+        let alias = try resolver.ask(query("alias.test"), upstream: upstreamAnswer(ttl: 9))
+        #expect(alias?.answers.map(\.name.description) == ["alias.test."])
+        #expect(try resolver.ask(query("other.test")) == nil)
+        resolver.replace(custom: [])
+        #expect(try resolver.ask(query("nas.test")) == nil)
+    }
+
+    @Test func anyTextIsReadWithoutATrap() {
+        let words = [
+            "{", "}", "\n", "hosts", "rewrite", "name", "regex", "(", "\"", "#", "::1", "a",
+        ]
+        for seed in 0..<UInt64(300) {
+            var random = SeededRandom(seed: seed)
+            let text = (0..<12).map { _ in words[random.below(words.count)] }.joined(separator: " ")
+            let problems = CustomNames(["a.override": text]).problems
+            #expect(problems.allSatisfy { $0.hasPrefix("a.override: ") }, "seed \(seed)")
+        }
+    }
+
     @Test func missingTypesDifferFromMissingNames() throws {
         var resolver = try Resolver()
         resolver.put(

@@ -1,23 +1,16 @@
 public import Basics
 import PluginParameters
 
-/// The records of `cluster.local`, and of the reverse names of the cluster's addresses.
+/// The records of the cluster's domain, and of the reverse names of its addresses.
 public struct ClusterZone: Sendable {
-    public static let domain: String = NetworkConstants.clusterDomain
     static let ttl: UInt32 = 5
 
-    private static let domainLabels: [String] = fixedName(domain).labels
-    private static let server: DNSName = fixedName("ns.dns." + domain)
     private static let reverseZone: DNSName = fixedName("in-addr.arpa")
     private static let ipv6ReverseZone: DNSName = fixedName("ip6.arpa")
-    private static let authority: DNSRecord = {
-        // Serial, refresh, retry, expiry, and the TTL of negative answers.
-        let numbers: [UInt32] = [1, 7200, 1800, 86_400, ttl]
-        let names: Bytes = server.wire + fixedName("hostmaster." + domain).wire
-        return DNSRecord(
-            fixedName(domain), .soa, ttl: ttl, data: names + numbers.flatMap(\.networkBytes))
-    }()
 
+    let domain: String
+    private let domainLabels: [String]
+    private let authority: DNSRecord
     private let ranges: [IPNetwork]
     let machine: MachineNames?
     private var byService: [String: [DNSRecord]] = [:]
@@ -31,15 +24,28 @@ public struct ClusterZone: Sendable {
     }
 
     /// The zone of a local cluster also has the names of its `machine`.
-    package init(serverAddress: IPAddress, ranges: [IPNetwork], machine: MachineNames?) {
-        (self.ranges, self.machine) = (ranges, machine)
+    ///
+    /// - Parameter domain: a valid DNS name in lower case, with room for further labels.
+    package init(
+        serverAddress: IPAddress, ranges: [IPNetwork], machine: MachineNames?,
+        domain: String = NetworkConstants.clusterDomain
+    ) {
+        (self.ranges, self.machine, self.domain) = (ranges, machine, domain)
+        domainLabels = Self.fixedName(domain).labels
+        let server: DNSName = Self.fixedName("ns.dns." + domain)
+        // Serial, refresh, retry, expiry, and the TTL of negative answers.
+        let numbers: [UInt32] = [1, 7200, 1800, 86_400, Self.ttl]
+        let names: Bytes = server.wire + Self.fixedName("hostmaster." + domain).wire
+        authority = DNSRecord(
+            Self.fixedName(domain), .soa, ttl: Self.ttl,
+            data: names + numbers.flatMap(\.networkBytes))
         let version = Bytes("1.1.0".utf8)
         var fixed: [DNSRecord] = [
-            Self.authority,
-            DNSRecord(Self.authority.name, .ns, ttl: Self.ttl, data: Self.server.wire),
-            DNSRecord(Self.server, .a, ttl: Self.ttl, data: serverAddress.bytes),
+            authority,
+            DNSRecord(authority.name, .ns, ttl: Self.ttl, data: server.wire),
+            DNSRecord(server, .a, ttl: Self.ttl, data: serverAddress.bytes),
             DNSRecord(
-                Self.fixedName("dns-version." + Self.domain), .txt, ttl: 28_800,
+                Self.fixedName("dns-version." + domain), .txt, ttl: 28_800,
                 data: [UInt8(version.count)] + version),
         ]
         if let machine {
@@ -72,10 +78,10 @@ public struct ClusterZone: Sendable {
     func lookup(_ name: DNSName, _ type: RecordType) -> DNSMessage? {
         let key: DNSName = name.lowercased
         let labels: [String] = key.labels
-        let isInDomain: Bool = labels.reversed().starts(with: Self.domainLabels.reversed())
+        let isInDomain: Bool = labels.reversed().starts(with: domainLabels.reversed())
         var records: [DNSRecord]? = byName[key] ?? machine?.records(of: key, labels: labels)
         if records == nil, isInDomain {
-            records = descendants[key] == nil ? Self.podRecords(key, labels) : []
+            records = descendants[key] == nil ? podRecords(key, labels) : []
         }
         guard records != nil || isInDomain || isOwnReverseName(labels) else { return nil }
         if records?.count ?? 0 > 1, let label = Self.address(ofReverseName: labels)?.dashed {
@@ -97,7 +103,7 @@ public struct ClusterZone: Sendable {
             result.additionals += (byName[target] ?? []).filter { $0.type != .srv }
         }
         if result.answers.isEmpty {
-            var authority: DNSRecord = Self.authority
+            var authority: DNSRecord = self.authority
             if !isInDomain {
                 let zone: DNSName = labels.count == 6 ? Self.reverseZone : Self.ipv6ReverseZone
                 authority.name = Self.address(ofReverseName: labels) == nil ? key : zone
@@ -108,14 +114,16 @@ public struct ClusterZone: Sendable {
     }
 
     /// `1-2-3-4.NAMESPACE.pod` has the address that it spells, whether or not a pod has it.
-    private static func podRecords(_ name: DNSName, _ labels: [String]) -> [DNSRecord]? {
+    private func podRecords(_ name: DNSName, _ labels: [String]) -> [DNSRecord]? {
         let own: ArraySlice<String> = labels.dropLast(domainLabels.count)
         guard own.last == "pod", own.count <= 3 else { return nil }
         guard own.count == 3 else { return [] }
         let parts: [Substring] = own[0].split(separator: "-", omittingEmptySubsequences: false)
         let address: IPAddress? =
             IPAddress(parts.joined(separator: ".")) ?? IPAddress(parts.joined(separator: ":"))
-        return address.map { [DNSRecord(name, $0.isIPv6 ? .aaaa : .a, ttl: ttl, data: $0.bytes)] }
+        return address.map {
+            [DNSRecord(name, $0.isIPv6 ? .aaaa : .a, ttl: Self.ttl, data: $0.bytes)]
+        }
     }
 
     private func isOwnReverseName(_ labels: [String]) -> Bool {

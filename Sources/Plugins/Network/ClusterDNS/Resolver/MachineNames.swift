@@ -5,8 +5,6 @@ package import PluginParameters
 package struct MachineNames: Sendable {
     /// The stub of systemd-resolved.
     static let stub: IPAddress = IPAddress(v4: 0x7f00_0035)
-    /// Lists that block advertisements have hundreds of thousands.
-    private static let namesMax: Int = 10_000
 
     /// Where pods reach the machine.
     let machine: IPAddress
@@ -30,22 +28,11 @@ package struct MachineNames: Sendable {
     }
 
     /// The records for the machine's `/etc/hosts`. Its loopback addresses become `machine`.
-    func records(ofHostsFile text: String) -> [DNSRecord] {
-        var records: [DNSRecord] = []
-        var seen: Set<DNSRecord> = []
-        for line in text.split(whereSeparator: \.isNewline) where records.count < Self.namesMax {
-            let words: [Substring] = line.prefix { $0 != "#" }.split(whereSeparator: \.isWhitespace)
-            guard let listed = words.first.flatMap({ IPAddress(String($0)) }), listed.value != 0
-            else { continue }
-            let address: IPAddress = listed.isLoopback ? machine : listed
-            for word in words.dropFirst() where !Self.isReserved(word.lowercased()) {
-                guard let name: DNSName = DNSName(String(word))?.lowercased else { continue }
-                let record = DNSRecord(
-                    name, address.isIPv6 ? .aaaa : .a, ttl: ClusterZone.ttl, data: address.bytes)
-                if seen.insert(record).inserted { records.append(record) }
-            }
+    func records(ofHostsFile text: String, outside domain: String) -> [DNSRecord] {
+        DNSRecord.all(inHostsFile: text, ttl: ClusterZone.ttl) { listed, name in
+            guard listed.value != 0, !Self.isReserved(name, domain) else { return nil }
+            return listed.isLoopback ? machine : listed
         }
-        return records
     }
 
     /// The records of a lower-case name below `localhost`; nil for any other name.
@@ -55,11 +42,11 @@ package struct MachineNames: Sendable {
     }
 
     /// Whether the name is the cluster's, or means a pod's own loopback.
-    private static func isReserved(_ name: String) -> Bool {
+    private static func isReserved(_ name: String, _ domain: String) -> Bool {
         let labels: [Substring] = name.split(separator: ".")
         let whole: String = "." + labels.joined(separator: ".")
         return labels.first?.hasPrefix("localhost") == true || name.hasPrefix("ip6-")
-            || [ClusterZone.domain, "localhost", OwnNamespaces.hostName].contains {
+            || [domain, "localhost", OwnNamespaces.hostName].contains {
                 whole.hasSuffix("." + $0)
             }
     }

@@ -48,6 +48,7 @@ public struct Resolver: Sendable {
     private static let udpBytes: ClosedRange<Int> = 512...4096
 
     private var zone: ClusterZone
+    private var rewrites: [NameRewrite] = []
     private var forwarded: ForwardCache = ForwardCache()
     /// Encoded replies, so that a repeated request is neither parsed nor encoded.
     private var replies: BoundedCache<ReplyKey, Outcome>
@@ -64,7 +65,17 @@ public struct Resolver: Sendable {
     /// In a local cluster, answers for the names in this text of the machine's `/etc/hosts`.
     package mutating func replace(hostsFile text: String) {
         // A Service's key has a slash.
-        replace(service: "hosts", with: zone.machine?.records(ofHostsFile: text) ?? [])
+        let records: [DNSRecord]? = zone.machine?.records(ofHostsFile: text, outside: zone.domain)
+        replace(service: "hosts", with: records ?? [])
+    }
+
+    /// Takes the user's own names and rewrites, in place of the earlier ones.
+    package mutating func replace(custom: [CustomNames]) {
+        var seen: Set<DNSRecord> = []
+        let records: [DNSRecord] = custom.flatMap(\.records).filter { seen.insert($0).inserted }
+        _ = zone.replace(service: "custom", with: records)
+        rewrites = custom.flatMap(\.rewrites)
+        replies.removeAll()
     }
 
     public mutating func respond(to request: Request) -> Step {
@@ -117,7 +128,9 @@ public struct Resolver: Sendable {
         reply.edns = query.edns.map { DNSMessage.EDNS(wantsSignatures: $0.wantsSignatures) }
         reply.status = Self.check(query)
         var outcome = Outcome(step: .ignore)
-        if reply.status == .success, let outside = resolveInZone(&reply) {
+        let asked: DNSName = query.questions[0].name
+        let rewritten: DNSName? = NameRewrite.apply(rewrites, to: asked)
+        if reply.status == .success, let outside = resolveInZone(rewritten ?? asked, &reply) {
             let upstream = UpstreamQuery(
                 question: DNSRecord(outside.lowercased, query.questions[0].type),
                 wantsSignatures: query.edns?.wantsSignatures ?? false,
@@ -129,6 +142,11 @@ public struct Resolver: Sendable {
             // The CNAME of an ExternalName is an answer even when no upstream server responds.
             if response.isConclusive || reply.answers.isEmpty { reply.add(response) }
             outcome.second = request.now
+        }
+        for index in reply.answers.indices where rewritten != nil {
+            if reply.answers[index].name.lowercased == rewritten {
+                reply.answers[index].name = asked
+            }
         }
         outcome.rotations = reply.rotateAddresses(by: Int(request.rotation))
         let offered = Int(query.edns?.payloadBytes ?? 0)
@@ -148,8 +166,8 @@ public struct Resolver: Sendable {
     }
 
     /// Follows aliases through the zone. Returns the name at which they leave it, if they do.
-    private func resolveInZone(_ reply: inout DNSMessage) -> DNSName? {
-        var name: DNSName = reply.questions[0].name
+    private func resolveInZone(_ first: DNSName, _ reply: inout DNSMessage) -> DNSName? {
+        var name: DNSName = first
         let type: RecordType = reply.questions[0].type
         for _ in 0...Self.aliasesMax {
             guard let found = zone.lookup(name, type) else { return name }

@@ -1,4 +1,5 @@
 import Basics
+public import PluginParameters
 public import Views
 
 /// The records of one Service, as version 1.1.0 of the Kubernetes DNS specification defines them.
@@ -7,8 +8,11 @@ public struct ServiceRecords {
     private var seen: Set<DNSRecord> = []
     private let name: String
 
-    public init(_ service: CoreV1.Service, slices: [DiscoveryV1.EndpointSlice]) {
-        name = "\(service.metadata.name).\(service.metadata.namespace).svc.\(ClusterZone.domain)"
+    public init(
+        _ service: CoreV1.Service, slices: [DiscoveryV1.EndpointSlice],
+        domain: String = NetworkConstants.clusterDomain
+    ) {
+        name = "\(service.metadata.name).\(service.metadata.namespace).svc.\(domain)"
         let spec: CoreV1.ServiceSpec = service.spec
         guard spec.type != "ExternalName" else {
             add(DNSName(name), .cname, DNSName(spec.externalName)?.wire)

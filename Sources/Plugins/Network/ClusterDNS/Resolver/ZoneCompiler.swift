@@ -1,13 +1,16 @@
 import ClusterView
 import NetworkBudget
 import Objects
+import PluginParameters
 import Views
 
 /// Makes the records of Services, as far as they fit into the memory budget.
 struct ZoneCompiler: Sendable {
     private let memory: BudgetAccount
+    private let domain: String
 
-    init(_ budget: SharedBudget) {
+    init(_ budget: SharedBudget, domain: String = NetworkConstants.clusterDomain) {
+        self.domain = domain
         memory = budget.account(
             .rules, ifRefused: "DNS has no records for the Service's endpoints and ports")
     }
@@ -29,8 +32,9 @@ struct ZoneCompiler: Sendable {
             let records: [DNSRecord]? = view[key].map { object in
                 let service = CoreV1.Service(object)
                 return memory.refuses(key)
-                    ? ServiceRecords(service, slices: []).records.filter { $0.type != .srv }
-                    : ServiceRecords(service, slices: slices(key)).records
+                    ? ServiceRecords(service, slices: [], domain: domain).records
+                        .filter { $0.type != .srv }
+                    : ServiceRecords(service, slices: slices(key), domain: domain).records
             }
             updates["\(key.namespace)/\(key.name)"] = records ?? []
         }
