@@ -22,6 +22,8 @@ public struct ControllerService: Sendable {
         public var authority: CertificateAuthority?
         /// Signs the tokens in ServiceAccount token Secrets.
         public var tokenKey: TokenKey?
+        /// Those that only verify tokens.
+        public var earlierTokenKeys: [TokenKey] = []
         public var environment = PluginEnvironment()
         /// Nil leaves Nodes without a `podCIDR`.
         public var podRanges: PodRanges?
@@ -95,7 +97,9 @@ public struct ControllerService: Sendable {
             all.append(CertificateController(authority: authority))
         }
         if let key = configuration.tokenKey, let pem = configuration.rootCertificatePEM {
-            all.append(TokenSecretController(tokenKey: key, authorityPEM: pem))
+            all.append(
+                TokenSecretController(
+                    tokenKey: key, earlierKeys: configuration.earlierTokenKeys, authorityPEM: pem))
         }
         if let url = configuration.serverURL, let pem = configuration.rootCertificatePEM {
             all.append(BootstrapTokenController(authorityPEM: pem, server: url))

@@ -21,23 +21,21 @@ public struct AccessControl: Sendable {
     public let tokens: TokenService
     private let authenticators: [Authenticator]
     private let external: (any ExternalAccess)?
-    private let tokenKey: TokenKey
 
     public init(
-        cache: ObjectCache, tokenKey: TokenKey, authenticators: [Authenticator] = [],
-        external: (any ExternalAccess)? = nil
+        cache: ObjectCache, tokenKey: TokenKey, tokenTrust: TokenTrust = TokenTrust(),
+        authenticators: [Authenticator] = [], external: (any ExternalAccess)? = nil
     ) {
         self.external = external
-        self.tokenKey = tokenKey
         self.authenticators =
             [{ await BootstrapToken.authenticate($0, cache: cache, now: .now()) }] + authenticators
         authorizer = ClusterAuthorizer(cache: cache, external: external)
-        tokens = TokenService(key: tokenKey, cache: cache)
+        tokens = TokenService(key: tokenKey, trust: tokenTrust, cache: cache)
     }
 
     /// The user of a bearer token. Throws 401 with the cause.
     public func authenticate(token: String) async throws(APIError) -> UserInfo {
-        try await authenticate(token, audiences: [TokenClaims.issuer]).user
+        try await authenticate(token, audiences: tokens.trust.issuers).user
     }
 
     /// Throws 401 with the cause if an open request must end, whose token was valid at its start.
@@ -67,11 +65,12 @@ public struct AccessControl: Sendable {
         do {
             return try await tokens.authenticate(token, audiences: audiences, now: .now())
         } catch {
-            for authenticator in authenticators where audiences.contains(TokenClaims.issuer) {
-                if let user = await authenticator(token) { return (user, [TokenClaims.issuer]) }
+            let own: [String] = audiences.filter(tokens.trust.issuers.contains)
+            for authenticator in authenticators where !own.isEmpty {
+                if let user = await authenticator(token) { return (user, own) }
             }
             // A token of this cluster is never shown to another party.
-            guard let external, !tokenKey.hasSigned(token),
+            guard let external, !tokens.isOwn(token),
                 let found = try await external.authenticate(token, audiences: audiences)
             else { throw error }
             return found
@@ -116,7 +115,7 @@ public struct AccessControl: Sendable {
         let spec: AuthenticationV1.TokenReviewSpec = AuthenticationV1.TokenReview(json).spec
         var status = AuthenticationV1.TokenReviewStatus()
         do {
-            let audiences: [String] = spec.audiences.isEmpty ? [TokenClaims.issuer] : spec.audiences
+            let audiences: [String] = spec.audiences.isEmpty ? tokens.trust.issuers : spec.audiences
             let result = try await authenticate(spec.token, audiences: audiences)
             status.authenticated = true
             status.user = AuthenticationV1.UserInfo(result.user.json)

@@ -7,7 +7,7 @@ public import Objects
 /// What a ServiceAccount token states, in the claims that Kubernetes uses. The token of an
 /// `AccessGrant` has a claim of Martlet's in place of those about the account.
 public struct TokenClaims: Sendable {
-    /// Also the default audience.
+    /// The built-in issuer, which is also an audience of the API.
     public static let issuer = "https://kubernetes.default.svc.cluster.local"
     /// In order of precedence: the token of a pod also names its node, but is not bound to it.
     static let bindableKinds: [ResourceKind] = [.pod, .secret, .node]
@@ -20,6 +20,7 @@ public struct TokenClaims: Sendable {
         var isByContent: Bool = false
     }
 
+    var issuedBy: String = TokenClaims.issuer
     public var audiences: [String] = [issuer]
     /// In seconds since 1970; nil for a token that does not expire.
     public var expiry: Int64?
@@ -49,7 +50,8 @@ public struct TokenClaims: Sendable {
 
     init?(_ json: JSON) {
         // Untyped: a token is not an object.
-        guard json["iss"]?.stringValue == Self.issuer else { return nil }
+        guard let named: String = json["iss"]?.stringValue else { return nil }
+        issuedBy = named
         audiences = json["aud"]?.elements.compactMap(\.stringValue) ?? []
         expiry = json["exp"]?.intValue
         issuedAt = json["nbf"]?.intValue ?? 0
@@ -115,7 +117,7 @@ public struct TokenClaims: Sendable {
             ]
         }
         own["warnafter"] = warnAfter.map(JSON.integer)
-        var json: JSON = ["iss": .string(Self.issuer), "sub": .string(user.name)]
+        var json: JSON = ["iss": .string(issuedBy), "sub": .string(user.name)]
         json["aud"] = .array(audiences.map(JSON.string))
         json["exp"] = expiry.map(JSON.integer)
         json["iat"] = .integer(issuedAt)

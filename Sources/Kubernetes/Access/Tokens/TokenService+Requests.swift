@@ -34,7 +34,7 @@ extension TokenService {
         guard ["", name].contains(request.metadata.name),
             ["", namespace].contains(request.metadata.namespace)
         else { throw .badRequest("the TokenRequest names another ServiceAccount than its URL") }
-        if request.spec.audiences.isEmpty { request.spec.audiences = [TokenClaims.issuer] }
+        if request.spec.audiences.isEmpty { request.spec.audiences = [trust.issuer] }
         let session = AdmissionSession(cache: cache, freshness: .current)
         if let node = user.nodeName {
             try await restrict(request.spec, to: node, namespace, session)
@@ -48,6 +48,7 @@ extension TokenService {
         }
         var random = SystemRandomNumberGenerator()
         var claims = TokenClaims(account: account, id: Names.uid(using: &random), now: now)
+        claims.issuedBy = trust.issuer
         claims.audiences = request.spec.audiences
         claims.expiry = now.seconds + (isExtended ? Self.extendedSeconds : seconds)
         if isExtended { claims.warnAfter = now.seconds + seconds }
@@ -108,7 +109,7 @@ extension TokenService {
         let sources = CoreV1.Pod(pod).spec.volumes.flatMap { $0.projected.sources }
         let wanted: Set<String> = Set(sources.map { $0.serviceAccountToken.audience })
         for audience in spec.audiences
-        where audience != TokenClaims.issuer && !wanted.contains(audience) {
+        where !trust.issuers.contains(audience) && !wanted.contains(audience) {
             if try await driverAudiences(of: pod, session).contains(audience) { continue }
             throw .forbidden("pod \"\(pod.name)\" has no token with audience \"\(audience)\"")
         }
@@ -142,13 +143,17 @@ extension TokenService {
     /// The OpenID Connect document at a path, if there is one.
     public func discovery(path: String) -> (json: JSON, contentType: String)? {
         let keysPath = "/openid/v1/jwks"
-        if path == keysPath { return (key.keySet, "application/jwk-set+json") }
+        // Untyped: a key set is not an object.
+        let published: [JSON] = keys.flatMap { $0.keySet["keys"]?.elements ?? [] }
+        let algorithms: Set<String> = Set(published.compactMap { $0["alg"]?.stringValue })
+        if path == keysPath { return (["keys": .array(published)], "application/jwk-set+json") }
         guard path == "/.well-known/openid-configuration" else { return nil }
-        var json: JSON = ["issuer": .string(TokenClaims.issuer)]
-        json["jwks_uri"] = .string(TokenClaims.issuer + keysPath)
+        var json: JSON = ["issuer": .string(trust.issuer)]
+        let base: String = trust.issuer.hasSuffix("/") ? "\(trust.issuer.dropLast())" : trust.issuer
+        json["jwks_uri"] = .string(base + keysPath)
         json["response_types_supported"] = ["id_token"]
         json["subject_types_supported"] = ["public"]
-        json["id_token_signing_alg_values_supported"] = ["ES256"]
+        json["id_token_signing_alg_values_supported"] = .array(algorithms.sorted().map(JSON.string))
         return (json, "application/json")
     }
 }

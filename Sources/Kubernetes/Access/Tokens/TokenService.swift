@@ -39,31 +39,38 @@ public final class TokenService: Sendable {
     }
 
     let key: TokenKey
+    public let trust: TokenTrust
     let cache: ObjectCache
     private let identity: StoreIdentity
     private let verified = Locked<[Token: Verified]>([:])
 
-    public init(key: TokenKey, cache: ObjectCache) {
+    public init(key: TokenKey, trust: TokenTrust = TokenTrust(), cache: ObjectCache) {
         self.key = key
+        self.trust = trust
         self.cache = cache
         identity = StoreIdentity(cache.store)
     }
 
     /// Returns the token's user and those of `audiences` that it is for. Throws 401 with the cause.
     ///
+    /// By default, the audiences are the API's.
     /// `allowsExpired` applies only to a ServiceAccount's token, because a grant ends at its time.
     public func authenticate(
-        _ token: String, audiences: [String] = [TokenClaims.issuer], now: WallTime,
+        _ token: String, audiences: [String]? = nil, now: WallTime,
         allowsExpired: Bool = false
     ) async throws(APIError) -> (user: UserInfo, audiences: [String]) {
         guard let entry = verify(token) else { throw invalid("was not signed by this cluster") }
+        guard trust.issuers.contains(entry.claims.issuedBy) else {
+            throw invalid("names an issuer that --service-account-issuer does not list")
+        }
         guard
             now.seconds < entry.claims.expiry ?? .max || allowsExpired && entry.claims.grant == nil
         else { throw invalid("has expired") }
         guard now.seconds + Self.leewaySeconds >= entry.claims.issuedAt else {
             throw invalid("is not valid yet")
         }
-        let matching: [String] = audiences.filter { entry.claims.audiences.contains($0) }
+        let matching: [String] = (audiences ?? trust.issuers).filter(
+            entry.claims.audiences.contains)
         guard !matching.isEmpty else { throw invalid("is for another audience") }
         if entry.claims.grant != nil {
             try await requireActiveGrant(entry.claims, now: now)
@@ -111,7 +118,8 @@ public final class TokenService: Sendable {
     /// for this server, or would have to verify its signature or read the store.
     public func standing(_ token: String, now: WallTime) -> Standing? {
         guard let entry: Verified = verified.withLock({ $0[Token(text: token)] }),
-            entry.claims.audiences.contains(TokenClaims.issuer)
+            trust.issuers.contains(entry.claims.issuedBy),
+            entry.claims.audiences.contains(where: trust.issuers.contains)
         else { return nil }
         var objects: [ObjectCache.Stamp] = []
         var end: Int64 = entry.claims.expiry ?? .max
@@ -183,10 +191,13 @@ public final class TokenService: Sendable {
         }
     }
 
+    /// The signing key comes first.
+    var keys: [TokenKey] { [key] + trust.keys }
+
     private func verify(_ token: String) -> Verified? {
         guard token.utf8.count <= Self.tokenBytesMax else { return nil }
         if let known = verified.withLock({ $0[Token(text: token)] }) { return known }
-        guard let claims = key.verify(token) else { return nil }
+        guard let claims = keys.lazy.compactMap({ $0.verify(token) }).first else { return nil }
         let entry = Verified(claims)
         verified.withLock { entries in
             if entries.count >= Self.cachedTokensMax { entries.removeAll() }

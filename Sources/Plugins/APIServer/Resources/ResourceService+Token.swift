@@ -25,6 +25,6 @@ extension ResourceService {
     /// Another audience might not notice the end of the pod, so its token is never extended.
     private func extends(_ spec: AuthenticationV1.TokenRequestSpec) -> Bool {
         spec.expirationSeconds == Self.defaultPodTokenSeconds && spec.boundObjectRef.kind == "Pod"
-            && spec.audiences.allSatisfy { $0 == TokenClaims.issuer }
+            && spec.audiences.allSatisfy(access.tokens.trust.issuers.contains)
     }
 }

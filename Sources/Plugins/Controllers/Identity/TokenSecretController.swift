@@ -15,11 +15,14 @@ struct TokenSecretController: Reconciler {
 
     let component = "serviceaccount-token-controller"
     private let tokenKey: TokenKey
+    /// These signed tokens before a rotation.
+    private let earlierKeys: [TokenKey]
     private let authorityPEM: String
     /// The token Secrets, by namespace.
     private var secrets: [String: Set<ObjectReference>] = [:]
 
-    init(tokenKey: TokenKey, authorityPEM: String) {
+    init(tokenKey: TokenKey, earlierKeys: [TokenKey] = [], authorityPEM: String) {
+        self.earlierKeys = earlierKeys
         self.tokenKey = tokenKey
         self.authorityPEM = authorityPEM
     }
@@ -52,7 +55,9 @@ struct TokenSecretController: Reconciler {
         if let token = secret.data["token"], !token.isEmpty {
             // A token that came from elsewhere is the user's data.
             let text = String(decoding: (try? Base64.decode(token).get()) ?? [], as: UTF8.self)
-            guard tokenKey.hasSigned(text) else { return plan }
+            guard ([tokenKey] + earlierKeys).contains(where: { $0.hasSigned(text) }) else {
+                return plan
+            }
             let authority: String = Base64.encode(authorityPEM.utf8)
             if let uid = object.annotation(Self.uidKey)?.ifPresent, uid != account?.uid {
                 plan.delete(object, now: context.now)
