@@ -18,6 +18,7 @@ struct GrantCall {
 
     let pipeline: WritePipeline
     let access: AccessControl
+    let podSecurity: PodSecurityDefaults
     let caller: UserInfo
     let now: WallTime = .now()
 
@@ -71,11 +72,11 @@ struct GrantCall {
             let session: AdmissionSession = newSession()
             let earlier: [AccessGrant] = try await grants(session).filter { $0.user == grant.user }
             var notes: [String] = try await otherBindings(of: grant.user, session)
-            let confinement: GrantConfinement = try await GrantConfinement(wanted, session)
+            let confinement = try await GrantConfinement(wanted, podSecurity, session)
             notes += confinement.notes
             var writes: [AdmittedWrite] = []
-            for namespace in confinement.unlabelled {
-                writes.append(try await setBaseline(of: namespace, options, session))
+            for (namespace, level) in confinement.unlabelled {
+                writes.append(try await setLevel(level, of: namespace, options, session))
             }
             for object in try await objects(of: grant, in: wanted.namespaces, session) {
                 try await require("create", object.kind, namespace: object.namespace)
@@ -98,8 +99,8 @@ struct GrantCall {
             code: 409, reason: "Conflict", message: "the namespaces keep changing; try again")
     }
 
-    private func setBaseline(
-        of namespace: Object, _ options: WriteOptions, _ session: AdmissionSession
+    private func setLevel(
+        _ level: String, of namespace: Object, _ options: WriteOptions, _ session: AdmissionSession
     ) async throws(APIError) -> AdmittedWrite {
         let patch = AccessRequest(
             verb: "patch", resource: "namespaces", namespace: namespace.name, name: namespace.name)
@@ -109,7 +110,7 @@ struct GrantCall {
             throw refusal
         }
         var labelled: Object = namespace
-        labelled.setLabel(BaselineLevel.label, BaselineLevel.name)
+        labelled.setLabel(BaselineLevel.label, level)
         return try await pipeline.stage(
             labelled, over: namespace, uid: namespace.uid, options, session)
     }

@@ -6,16 +6,20 @@ import Rewinding
 
 /// Keeps the grant of a role that can make pods from amounting to root on a node.
 struct GrantConfinement {
-    /// The namespaces that must get the level `baseline` in the commit of the grant.
-    private(set) var unlabelled: [Object] = []
+    /// The namespaces that must get a level in the commit of the grant.
+    private(set) var unlabelled: [(namespace: Object, level: String)] = []
     private(set) var notes: [String] = []
 
     private let role: String
+    private let defaults: PodSecurityDefaults
     private let session: AdmissionSession
     private let accounts: AccountPowers
 
     /// Throws if no level would confine the role. A missing role or namespace is left to others.
-    init(_ wanted: GrantRequest, _ session: AdmissionSession) async throws(APIError) {
+    init(_ wanted: GrantRequest, _ defaults: PodSecurityDefaults, _ session: AdmissionSession)
+        async throws(APIError)
+    {
+        self.defaults = defaults
         let clusterRoles: [Object] = try await session.list(.clusterRole)
         (role, self.session) = (wanted.role, session)
         accounts = AccountPowers(
@@ -58,9 +62,10 @@ struct GrantConfinement {
                     + "\(BaselineLevel.label)=privileged")
         }
         guard level == nil else { return }
-        unlabelled.append(namespace)
+        let chosen: String = defaults.confiningLevel(of: name)
+        unlabelled.append((namespace, chosen))
         notes.append(
-            "the namespace \(name) now has the Pod Security level \(BaselineLevel.name), so its "
+            "the namespace \(name) now has the Pod Security level \(chosen), so its "
                 + "pods cannot take over a node")
     }
 

@@ -1,4 +1,4 @@
-import Admission
+package import Admission
 public import Audit
 package import Basics
 import CustomResources
@@ -34,6 +34,7 @@ public final class APIServer: Sendable {
         public var tunnels: AgentTunnels.Options = AgentTunnels.Options()
         /// Signs ServiceAccount tokens. All servers of a cluster need the same one.
         public var tokenKey: TokenKey = TokenKey()
+        public var tokenTrust: TokenTrust = TokenTrust()
         public var authenticators: [AccessControl.Authenticator] = []
         /// Identity providers and webhooks.
         public var externalAccess: (any ExternalAccess)?
@@ -62,6 +63,7 @@ public final class APIServer: Sendable {
         /// Tells how old a past value is. Tests move it.
         package var historyClock: @Sendable () -> WallTime = { .now() }
 
+        package var admission: AdmissionSettings = AdmissionSettings()
         package var disabledAdmission: Set<AdmissionSwitch> = []
         /// If false, no plan has a caller, so each request is checked anew. Tests compare the two.
         package var plansAccess: Bool = true
@@ -119,12 +121,13 @@ public final class APIServer: Sendable {
             preconditionFailure("service range \(options.serviceRange) is not valid")
         }
         access = AccessControl(
-            cache: cache, tokenKey: options.tokenKey, authenticators: options.authenticators,
-            external: options.externalAccess)
+            cache: cache, tokenKey: options.tokenKey, tokenTrust: options.tokenTrust,
+            authenticators: options.authenticators, external: options.externalAccess)
         let extensions = DynamicAdmission(cache: cache, backends: backends, log: options.log)
         var pipeline: WritePipeline = .standard(
             cache: cache, services: allocator, authorizer: access.authorizer, extensions: extensions
         )
+        options.admission.apply(to: &pipeline.plugins)
         for plugin in options.disabledAdmission { plugin.turnOff(in: &pipeline.plugins) }
         pipeline.plugins.validators.append(GrantRecordCheck())
         self.pipeline = pipeline
@@ -152,6 +155,8 @@ public final class APIServer: Sendable {
         }
         health.startup.finish(.definitions)
     }
+
+    var podSecurity: PodSecurityDefaults { options.admission.podSecurity }
 
     /// For `HTTPServer.start`.
     public var handler: any HTTPHandler { handler(with: PortServices()) }

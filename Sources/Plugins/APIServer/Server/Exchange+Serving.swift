@@ -41,7 +41,9 @@ extension Exchange {
             }
             if info.target == .resource { return try await server.usage.respond(request.head) }
             if info.path == AccessGrant.path {
-                let call = GrantCall(pipeline: server.pipeline, access: server.access, caller: user)
+                let call = GrantCall(
+                    pipeline: server.pipeline, access: server.access,
+                    podSecurity: server.podSecurity, caller: user)
                 let method: String = request.head.method
                 return APIResponse(
                     json: try await call.respond(method: method, query, body: request.body))

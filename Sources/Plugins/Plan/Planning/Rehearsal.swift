@@ -1,3 +1,4 @@
+package import Admission
 package import Basics
 import Diagnosis
 package import Documents
@@ -14,6 +15,7 @@ package struct Rehearsal {
         /// What the clocks of the copy show at first.
         package var start: WallTime = .now()
         package var serviceRange: String?
+        package var admission: AdmissionSettings = AdmissionSettings()
         package var scheduler: SchedulerConfiguration = SchedulerConfiguration()
         package var providesLocalStorage: Bool = true
         package var writesMax: Int = 100_000

@@ -66,7 +66,9 @@ final class Trial {
         self.reach = reach
         self.settings = settings
         self.deadline = deadline
-        sandbox = try Sandbox(seed: 1, start: settings.start, serviceRange: settings.serviceRange)
+        sandbox = try Sandbox(
+            seed: 1, start: settings.start, serviceRange: settings.serviceRange,
+            admission: settings.admission)
         effects = Effects(sandbox, lostNodes: Set(question.lost))
     }
 

@@ -1,5 +1,5 @@
 import APIServer
-import Admission
+package import Admission
 package import Basics
 package import Controllers
 import CustomResources
@@ -53,7 +53,8 @@ package final class Sandbox {
     /// An empty cluster in which nothing runs yet. `serviceRange` is as for `--service-cidr`.
     package init(
         seed: UInt64, start: WallTime = WallTime(seconds: 1_800_000_000),
-        serviceRange: String? = nil, allowsBackups: Bool = false
+        serviceRange: String? = nil, admission: AdmissionSettings = AdmissionSettings(),
+        allowsBackups: Bool = false
     ) throws {
         guard let services = serviceRange.map(ServiceAllocator.init(cidr:)) ?? .standard else {
             throw APIError.badRequest("\(serviceRange ?? "") is no range for Services")
@@ -62,6 +63,7 @@ package final class Sandbox {
         self.veto = veto
         makePipeline = { cache in
             var pipeline: WritePipeline = .standard(cache: cache, services: services, log: .silent)
+            admission.apply(to: &pipeline.plugins)
             pipeline.plugins.validators.append(veto)
             return pipeline
         }

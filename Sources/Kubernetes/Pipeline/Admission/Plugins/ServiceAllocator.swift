@@ -17,7 +17,7 @@ package struct ServiceAllocator: Allocator {
 
     /// The cluster's own ranges, one for each family, IPv4 first. ServiceCIDRs add to them.
     package let ranges: [IPNetwork]
-    private static let nodePorts: ClosedRange<Int64> = 30000...32767
+    var nodePorts: ClosedRange<Int> = ServiceDefaults.nodePorts
 
     /// `cidr` is an IPv4 range from /12 to /28, and optionally a comma and an IPv6 range from /64
     /// to /124. Nil when it is not.
@@ -92,10 +92,11 @@ package struct ServiceAllocator: Allocator {
         async throws(APIError)
     {
         if claims.held.contains(String(port)), !used.contains(port) { return }
-        guard Self.nodePorts.contains(port) else {
+        guard nodePorts.contains(Int(port)) else {
             throw claims.invalid(
                 field, .integer(port),
-                "provided port is not in the valid range. The range of valid ports is 30000-32767")
+                "provided port is not in the valid range. The range of valid ports is "
+                    + "\(nodePorts.lowerBound)-\(nodePorts.upperBound)")
         }
         if try await claims.isServed(port) {
             throw claims.invalid(field, .integer(port), "provided port is served by Martlet")
@@ -107,7 +108,10 @@ package struct ServiceAllocator: Allocator {
 
     private func freePort(_ claims: ServiceClaims, used: Set<Int64>) async throws(APIError) -> Int64
     {
-        let port: Int64? = try await claims.free(in: Self.nodePorts, spared: 86) {
+        let range: ClosedRange<Int64> = Int64(nodePorts.lowerBound)...Int64(nodePorts.upperBound)
+        // As in Kubernetes, the lowest ports are left to Services that name theirs.
+        let spared = Int64(nodePorts.count <= 16 ? 0 : min(max(16, nodePorts.count / 32), 128))
+        let port: Int64? = try await claims.free(in: range, spared: spared) {
             (port: Int64) async throws(APIError) -> Bool in
             guard !used.contains(port), try await !claims.isTaken(String(port)) else {
                 return false

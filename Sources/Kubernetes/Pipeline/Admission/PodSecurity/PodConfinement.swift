@@ -1,5 +1,6 @@
 import Documents
 import HostState
+import Identity
 import Kinds
 import Objects
 import Pipeline
@@ -7,6 +8,8 @@ import Views
 
 /// Marks a `ConfinedPod`, from which its node withholds what the Pod Security Standards leave open.
 struct PodConfinement: MutatingAdmission {
+    var defaults: PodSecurityDefaults = PodSecurityDefaults()
+
     var addsCompleteValues: Bool { true }
 
     func handles(_ request: AdmissionRequest) -> Bool {
@@ -20,9 +23,14 @@ struct PodConfinement: MutatingAdmission {
         if request.creates(.pod) {
             let namespace: Object? = try await session.settings(.namespace, name: request.namespace)
                 .first
-            guard namespace?.label(BaselineLevel.label) ?? "privileged" != "privileged" else {
-                return
+            var level: String? = namespace?.label(BaselineLevel.label)
+            if level == nil, !defaults.isEmpty {
+                let labels: [String: String] = defaults.completing(
+                    [:], of: request.namespace, user: request.user.name,
+                    runtimeClass: CoreV1.Pod(request.object).spec.runtimeClassName ?? "")
+                level = labels[BaselineLevel.label]
             }
+            guard level ?? "privileged" != "privileged" else { return }
         }
         request.object.set("true", at: "metadata", "annotations", ConfinedPod.annotation)
     }

@@ -6,7 +6,7 @@ import Pipeline
 import PodRules
 import Views
 
-/// Enforces the Pod Security Standards that a namespace's labels select.
+/// Enforces the Pod Security Standards that a namespace's labels select, or else the defaults.
 struct PodSecurity: ValidatingAdmission {
     static let workloads: Set<ResourceKind> = [
         .deployment, .replicaSet, .statefulSet, .daemonSet, .job, .cronJob, .replicationController,
@@ -15,6 +15,8 @@ struct PodSecurity: ValidatingAdmission {
     /// Bounds for the check of existing pods when a namespace's level changes.
     private static let podsCheckedMax = 3000
     private static let podsNamedMax = 10
+
+    var defaults: PodSecurityDefaults = PodSecurityDefaults()
 
     func handles(_ request: AdmissionRequest) -> Bool {
         if request.subresource == .ephemeralContainers { return true }
@@ -30,13 +32,16 @@ struct PodSecurity: ValidatingAdmission {
         if request.kind == .pod, let old = request.old, images(CoreV1.Pod(old)) == images(pod) {
             return
         }
-        guard let namespace = try await session.settings(.namespace, name: request.namespace).first,
-            let given: JSONObject = CoreV1.Namespace(namespace).metadata.storedLabels?.objectValue,
-            given.contains(where: { $0.key.utf8.starts(with: SecurityStandard.labelPrefix.utf8) })
-        else {
-            return
+        guard let namespace = try await session.settings(.namespace, name: request.namespace).first
+        else { return }
+        let given: JSONObject? = CoreV1.Namespace(namespace).metadata.storedLabels?.objectValue
+        let isLabelled: Bool? = given?.contains {
+            $0.key.utf8.starts(with: SecurityStandard.labelPrefix.utf8)
         }
-        let labels: [String: String] = namespace.labels
+        guard isLabelled == true || !defaults.isEmpty else { return }
+        let labels: [String: String] = defaults.completing(
+            namespace.labels, of: request.namespace, user: request.user.name,
+            runtimeClass: pod.spec.runtimeClassName ?? "")
         if request.kind == .pod, let faults = SecurityStandard(.enforce, labels).report(pod) {
             throw request.forbidden("violates " + faults)
         }
@@ -70,8 +75,9 @@ struct PodSecurity: ValidatingAdmission {
         let before: [String: String] = request.old?.labels ?? [:]
         let errors = SecurityStandard.labelErrors(labels.filter { before[$0.key] != $0.value })
         guard errors.isEmpty else { throw .invalid(.namespace, request.name, errors) }
-        let standard = SecurityStandard(.enforce, labels)
-        guard request.old != nil, standard != SecurityStandard(.enforce, before) else { return }
+        let standard = SecurityStandard(.enforce, defaults.completing(labels, of: request.name))
+        let former = SecurityStandard(.enforce, defaults.completing(before, of: request.name))
+        guard request.old != nil, standard != former else { return }
         var count = 0
         var pods = try await session.listing(.pod, namespace: request.name)
         for _ in 0..<Self.podsCheckedMax {

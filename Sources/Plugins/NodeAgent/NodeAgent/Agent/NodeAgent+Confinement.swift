@@ -1,5 +1,6 @@
 import AgentCore
 import Host
+import HostState
 import Kinds
 import Objects
 import PodRules
@@ -31,8 +32,16 @@ extension NodeAgent {
                 "CreateContainerConfigError",
                 "\(problem); cannot read the namespace's Pod Security level: \(error.message)")
         }
-        guard let level = namespace.flatMap(PodAdmission.enforcedLevel) else { return }
-        let message = "\(problem), and the namespace enforces the Pod Security level \(level)"
+        let message: String
+        if let level = namespace.flatMap(PodAdmission.enforcedLevel) {
+            message = "\(problem), and the namespace enforces the Pod Security level \(level)"
+        } else if pod.annotation(ConfinedPod.annotation) != nil,
+            namespace.map(PodAdmission.isLabelledPrivileged) != true
+        {
+            message = "\(problem), and the cluster enforces a Pod Security level by default"
+        } else {
+            return
+        }
         if !CoreV1.Pod(pod).spec.ephemeralContainers.contains(where: { $0.name == container }) {
             report(pod.uid, .failed(RuntimeError("UnsupportedField", message)))
         }

@@ -4,7 +4,8 @@ import Objects
 import Views
 
 enum ServiceValidation {
-    private static let nodePorts: ClosedRange<Int64> = 30000...32767
+    /// Only admission knows the cluster's own range.
+    private static let nodePorts: ClosedRange<Int64> = 1...65_535
 
     static func validate(_ service: Field) {
         let spec: Field = service["spec"]
