@@ -3,7 +3,8 @@
 # On the first server:
 # cluster-init: true
 #
-# On every other host, with a token from `martlet token create`:
+# On every other host, with a token from `martlet token create`, or with a random
+# secret that the first server has as its `token` too:
 # server: https://192.0.2.1:6443
 # token: TOKEN
 #

@@ -1,3 +1,4 @@
+import Admission
 @_exported public import Basics
 @_exported public import Documents
 @_exported public import Kinds
@@ -38,7 +39,9 @@ public enum Plugin {
         configuration.log = Logger(lines: PluginLink.log)
         configuration.environment = try server.environment(
             namesOnly: kinds.contains(.event) ? [] : [.event],
-            serviceRange: PluginLink.argument("--service-cidr"), log: configuration.log)
+            serviceRange: PluginLink.argument("--service-cidr"),
+            admission: try AdmissionSettings(argument: PluginLink.argument(AdmissionSettings.flag)),
+            log: configuration.log)
         configuration.environment.crashDirectory = PluginLink.argument("--crash-dir")
         try await PluginLink.whileServerRuns { [configuration] in
             await PluginHost(

@@ -1,4 +1,4 @@
-import Admission
+package import Admission
 import Basics
 package import Documents
 import DynamicAdmission
@@ -37,15 +37,18 @@ package struct ServerLink: Sendable {
     }
 
     package func environment(
-        namesOnly: [ResourceKind], serviceRange: String?, log: Logger
+        namesOnly: [ResourceKind], serviceRange: String?, admission: AdmissionSettings,
+        log: Logger
     ) throws -> PluginEnvironment {
         guard let services = serviceRange.map(ServiceAllocator.init(cidr:)) ?? .standard else {
             throw Plugin.StartError(description: "\(serviceRange ?? "") is no range for Services")
         }
         let cache = ObjectCache(store: store, namesOnly: namesOnly, log: log)
         var environment = PluginEnvironment()
-        environment.pipeline = .standard(
+        var pipeline: WritePipeline = .standard(
             cache: cache, services: services, backends: backends, log: log)
+        admission.apply(to: &pipeline.plugins)
+        environment.pipeline = pipeline
         environment.backends = backends
         return environment
     }

@@ -82,6 +82,7 @@ package struct AgentProcess {
         configuration.api = KubernetesClient(sharing: channel, tls: tls) { route.endpoints }
         if let membership { configuration.register = { await membership.register() } }
         configuration.settings = try NodeSettings(arguments: kubernetes.kubeletArguments)
+        configuration.settings.nodePorts = network.nodePorts
         configuration.port = try kubeletPort(
             configuration.settings, runtime.host,
             podRange: joined == nil ? network.clusterRange : nil)
@@ -161,6 +162,7 @@ package struct AgentProcess {
         configuration.extraMounts = mounts.map {
             HostPathAlias($0.containerPath, forMounted: $0.hostPath, isReadOnly: $0.isReadOnly)
         }
+        configuration.clusterDomain = network.domain
         configuration.clusterDNS = network.nameserver(kubernetes)
         configuration.servedPorts = network.servedPorts(layout, joined, kubernetes)
         configuration.awaitsPolicies = policyRequirement()

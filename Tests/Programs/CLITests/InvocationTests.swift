@@ -42,7 +42,10 @@ struct InvocationTests {
         rejoin server=a; node-name=n; node-ip=192.0.2.1,2001:db8::1; node-external-ip=192.0.2.2
         node-label=a=b; node-taint=a:NoSchedule; cni-conf-dir=d; cni-bin-dir=d; tls-san=a.test
         api-address=none; address-pool=192.0.2.8/30; pod-network=direct; witness server=a
-        leader-priority=3; kind-mount=node-1:/a:ro:/b
+        leader-priority=3; kind-mount=node-1:/a:ro:/b; cluster-domain=a.test
+        service-node-port-range=1-2; service-account-issuer=i; service-account-key-file=f
+        service-account-signing-key-file=f; admission-control-config-file=@/admission.yaml
+        agent-token=secret; agent-token-file=f
         """
         .replacing("OIDC", with: "oidc-issuer-url=a oidc-client-id=b")
         .replacing("ETCD", with: "store-endpoints=https://a:1 store-cert=c store-key=k")
@@ -68,6 +71,9 @@ struct InvocationTests {
         let scheduler =
             "apiVersion: kubescheduler.config.k8s.io/v1\nkind: KubeSchedulerConfiguration"
         try folder.write("scheduler.yaml", Bytes(scheduler.utf8))
+        let admission =
+            "{apiVersion: apiserver.config.k8s.io/v1, kind: AdmissionConfiguration, plugins: []}"
+        try folder.write("admission.yaml", Bytes(admission.utf8))
         let table = SettingTable(try #require(HostCommandName(rawValue: command)))
         var untried = Set(
             table.settings.flatMap { [$0.name, table.opposite(of: $0.name) ?? $0.name] })
@@ -85,6 +91,7 @@ struct InvocationTests {
             #expect(try !changed.handOver().contains("\"secret\""))
             let decoded = try HostSpecification(decoding: changed.encoded())
             (changed.options.token, changed.options.apiAddress) = (nil, .none)
+            changed.options.agentToken = nil
             #expect(decoded == changed, "\(flag)")
         }
         // These choose the directory, the process or a source, and are no settings.

@@ -12,6 +12,8 @@ public struct JoinClient: Sendable {
     public let tls: TLSClientOptions
     /// For how long unreachable or unavailable servers are tried again.
     public var patienceMilliseconds: UInt64 = 15_000
+    /// If it is set, the client waits without a limit, and tells it of each new cause.
+    private var onWait: (@Sendable (String) -> Void)?
 
     public init(servers: [ServerAddress], tls: TLSClientOptions) {
         self.servers = servers
@@ -33,29 +35,47 @@ public struct JoinClient: Sendable {
     }
 
     /// Fetches the server's CA and checks it against the token, before any secret is sent.
-    public static func pinned(to token: JoinToken, server: ServerAddress) async throws -> JoinClient
-    {
-        let client = JoinClient(unverified: [server])
+    /// Returns a client that trusts it, and the token to send.
+    ///
+    /// - Parameter onWait: makes all requests wait for the server, and is told why.
+    package static func trusting(
+        _ given: GivenToken, server: ServerAddress, onWait: (@Sendable (String) -> Void)? = nil
+    ) async throws -> (client: JoinClient, token: JoinToken) {
+        var stranger = JoinClient(unverified: [server])
+        stranger.onWait = onWait
         let authority: String
         do {
-            authority = try await client.ask(.authority, true)
+            authority = try await stranger.ask(.authority, true)
         } catch let error as APIError where error.code <= 405 {
             throw rejection(404, "\(server) is not a server of a cluster made with --cluster-init")
         }
-        guard token.pins(authority) else {
-            throw rejection(
-                401,
-                "the CA of \(server) is not the one that the token pins: the token belongs to"
-                    + " another cluster, or the connection is intercepted")
+        var client = JoinClient(servers: [server], tls: TLSClientOptions(authorityPEM: authority))
+        client.onWait = onWait
+        switch given {
+        case .generated(let token):
+            guard token.pins(authority) else {
+                throw rejection(
+                    401,
+                    "the CA of \(server) is not the one that the token pins: the token belongs to"
+                        + " another cluster, or the connection is intercepted")
+            }
+            return (client, token)
+        case .chosen(let token):
+            let own = TokenProof(
+                by: .host, id: token.id, secretHash: token.secretHash, authorityPEM: authority)
+            let answer: TokenProof = try await client.ask(.prove, own)
+            guard answer.isValid(by: .server, secretHash: token.secretHash, authorityPEM: authority)
+            else { throw rejection(401, "\(server) has not shown that it knows the token") }
+            return (client, JoinToken(token, authorityPEM: authority))
         }
-        return JoinClient(servers: [server], tls: TLSClientOptions(authorityPEM: authority))
     }
 
     public func ask<Response: Decodable>(
         _ route: JoinRoute, _ message: some Encodable
     ) async throws -> Response {
         let body: Bytes = try JoinCoding.encode(message)
-        let end: MonotonicTime = MonotonicTime.now().advanced(milliseconds: patienceMilliseconds)
+        let start: MonotonicTime = .now()
+        var told: Set<String> = []
         var failure: APIError = rejection(503, "no server is known")
         // A server that stops can break one handshake; a refusal happens again.
         var brokenHandshakes: Int = 0
@@ -75,8 +95,12 @@ public struct JoinClient: Sendable {
                     if brokenHandshakes > 1 { throw failure }
                 }
             }
-            try await Task.sleep(for: .milliseconds(100))
-        } while MonotonicTime.now() < end
+            let isLong: Bool = onWait != nil && start.advanced(milliseconds: 2_000) < .now()
+            if isLong, told.count < 20, told.insert(failure.message).inserted {
+                onWait?(failure.message)
+            }
+            try await Task.sleep(for: .milliseconds(isLong ? 1_000 : 100))
+        } while onWait != nil || .now() < start.advanced(milliseconds: patienceMilliseconds)
         throw failure
     }
 

@@ -4,7 +4,7 @@ public import PluginParameters
 
 /// The requests under `/martlet/join/`. See docs/internals/formats/join.md.
 public enum JoinRoute: String, Sendable {
-    case authority, describe, register, remove
+    case authority, prove, describe, register, remove
     case createToken = "create-token"
     case listTokens = "list-tokens"
     case deleteToken = "delete-token"
@@ -21,6 +21,10 @@ public struct ClusterDescription: Codable, Sendable {
     public var clusterCIDR: IPNetwork
     /// Nil in an IPv4 cluster.
     public var ipv6: IPv6Ranges?
+    // These three are nil for the default.
+    public var clusterDomain: String?
+    public var tokenIssuers: [String]?
+    public var nodePorts: ClosedRange<Int>?
     public var podNetwork: PodNetworkMode = .vxlan
     public var proxyMode: String = ""
     public var disabled: [String] = []
@@ -69,6 +73,8 @@ public struct JoinResponse: Codable, Sendable {
     package var authorities: Authorities?
     /// The store's member that stands for a server that has sent a token.
     package var memberID: String?
+    /// Why changed labels or taints have not reached the Node.
+    package var refusals: [String]?
 
     package init(
         cluster: ClusterDescription, proof: String, podCIDR: IPNetwork, servers: [ServerAddress],
@@ -88,6 +94,13 @@ public struct TokenRecord: Codable, Sendable {
     public var expires: Int64
     public var description: String
     package var secretHash: String
+    /// True for a token of a server's flags, which the next one for its role replaces.
+    package var isChosen: Bool?
+
+    package init(_ chosen: ChosenToken.Digest, expires: WallTime, description: String) {
+        (id, role, secretHash, isChosen) = (chosen.id, chosen.role, chosen.secretHash, true)
+        (self.expires, self.description) = (expires.seconds, description)
+    }
 
     public init(_ token: JoinToken, role: HostRole, expires: WallTime, description: String) {
         id = token.id

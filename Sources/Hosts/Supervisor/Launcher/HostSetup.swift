@@ -47,11 +47,25 @@ struct HostSetup {
             let host: PreparedHost = try await prepare(restoring: restore)
             try restore?.commit(notify: notify)
             if local != nil { try directory.ignoreInGit(wholly: isOwnFolder) }
+            await takeFiles(for: host)
             return host
         } catch {
             restore?.rollBack()
             throw error
         }
+    }
+
+    /// Takes the keys that flags name, and the images that wait in the directory.
+    private func takeFiles(for host: PreparedHost) async {
+        guard !host.layout.isStoreOnly, !options.isWitness else { return }
+        if options.role == .server {
+            do {
+                try AccessKeys(directory: directory).rotateTokenKeys(options.kubernetes.access)
+            } catch {
+                notify(.warning("the ServiceAccount keys stay as they were: \(error)"))
+            }
+        }
+        await ImageFolder(directory: directory, notify: notify).importAll(for: host.runtime.kind)
     }
 
     private mutating func prepare(restoring restore: ClusterRestore?) async throws -> PreparedHost {

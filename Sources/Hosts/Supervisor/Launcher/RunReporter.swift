@@ -78,6 +78,8 @@ extension HostSpecification {
     func fileChecksums() -> [String: UInt32] {
         var paths: [String: String] = [:]
         paths["audit-policy-file"] = kubernetes.access.auditPolicyPath
+        paths["admission-control-config-file"] = kubernetes.access.admissionPath
+        paths["service-account-signing-key-file"] = kubernetes.access.signingKeyPath
         paths["scheduler-config"] = kubernetes.schedulerFile
         return paths.compactMapValues { path -> UInt32? in
             guard let bytes: Bytes = try? Files.load(path) else { return nil }

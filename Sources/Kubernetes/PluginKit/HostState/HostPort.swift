@@ -1,5 +1,6 @@
 public import Basics
 import Host
+import Kinds
 public import Objects
 
 /// A port on which a program of the host listens.
@@ -9,7 +10,6 @@ public struct HostPort: Sendable, Hashable {
     /// Of a Node: the ports on which any program listens at the node's address.
     public static let listeningAnnotation: String = "martlet.io/listening-ports"
 
-    private static let nodePorts: ClosedRange<UInt16> = 30_000...32_767
     private static let annotatedMax: Int = 1_000
 
     public let number: UInt16
@@ -42,19 +42,21 @@ public struct HostPort: Sendable, Hashable {
 
     /// The annotations of the Node with this address.
     public static func annotations(
-        served: [HostPort], listening: [HostPort], at address: IPAddress?
+        served: [HostPort], listening: [HostPort], at address: IPAddress?,
+        nodePorts: ClosedRange<Int>? = nil
     ) -> [String: String] {
         func text(_ ports: [HostPort]) -> String {
             let sorted: [HostPort] = Set(ports.map { HostPort($0.number, isUDP: $0.isUDP) })
                 .sorted { ($0.number, $0.name) < ($1.number, $1.name) }
             return sorted.prefix(annotatedMax).map(\.name).joined(separator: ",")
         }
+        let usual: ClosedRange<Int> = ServiceDefaults.nodePorts
         // A node port is also opened on loopback. Clients' UDP sockets come and go.
         let own: [HostPort] = served.filter {
-            $0.isOpen(at: address) || nodePorts.contains($0.number)
+            $0.isOpen(at: address) || (nodePorts ?? usual).contains(Int($0.number))
         }
         let others: [HostPort] = listening.filter {
-            $0.isOpen(at: address) && !($0.isUDP && $0.number > nodePorts.upperBound)
+            $0.isOpen(at: address) && !($0.isUDP && Int($0.number) > usual.upperBound)
         }
         return [servedAnnotation: text(own), listeningAnnotation: text(others)]
     }

@@ -4,6 +4,6 @@ public enum NetworkConstants {
     public static let interfacePrefix: String = "mt"
     /// The UDP port of VXLAN between hosts.
     public static let vxlanPort: UInt16 = 8472
-    /// The DNS domain of Services and pods.
+    /// The DNS domain of Services and pods, unless `--cluster-domain` names another.
     public static let clusterDomain: String = "cluster.local"
 }

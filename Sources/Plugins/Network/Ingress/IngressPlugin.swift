@@ -26,6 +26,9 @@ public struct IngressOptions: Sendable {
     public var reservedUDPPorts: Set<Int> = []
     /// The reserved TCP ports that are bound at one address, and thus free at a Gateway's own.
     package var singleAddressPorts: Set<Int> = []
+    /// Nil for the defaults.
+    package var nodePorts: ClosedRange<Int>?
+    package var clusterDomain: String?
     /// Where UDP listeners are opened, if not at the listen addresses. An answer must come from the
     /// address that was asked, so these are no wildcards.
     public var datagramAddresses: [String]?
@@ -91,6 +94,7 @@ public struct IngressPlugin: Sendable {
             readsProxyHeader: options.readsProxyHeader, recorder: recorder, memory: memory,
             uploadFolder: uploadFolder, log: log)
         proxy.names.forwarder.withLock { $0.resolve = options.resolveForwarded }
+        proxy.names.domain.withLock { $0 = options.clusterDomain ?? $0 }
         var plugin = IngressPlugin(
             options: options, store: store, cache: cache, proxy: proxy, recorder: recorder,
             log: log)
@@ -300,6 +304,7 @@ public struct IngressPlugin: Sendable {
         host.reservedPorts = options.reservedPorts
         host.reservedUDPPorts = options.reservedUDPPorts
         host.singleAddressPorts = options.singleAddressPorts
+        host.nodePorts = options.nodePorts ?? host.nodePorts
         host.address = options.joinedAddress
         host.statusAddresses = options.statusAddresses
         host.isOnlyHost = options.joinedAddress == nil

@@ -80,7 +80,7 @@ struct TokenCommand: ParsableCommand {
         var token: String
 
         func perform() async throws {
-            let id: String = JoinToken(token)?.id ?? token
+            let id: String = GivenToken(token)?.id ?? token
             try await place.administration().deleteToken(id)
             print("token \(id) deleted")
         }

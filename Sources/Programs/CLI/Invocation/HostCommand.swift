@@ -1,3 +1,4 @@
+import Admission
 import ArgumentParser
 import Basics
 import Configuration
@@ -6,6 +7,7 @@ import Host
 import HostFiles
 import Resources
 import Scheduler
+import Server
 import ServiceProxy
 
 /// A command that runs a host, or one of its processes, from resolved settings.
@@ -42,6 +44,11 @@ extension HostConfiguration {
         }
         do { _ = try NodeSettings(arguments: kubernetes.kubeletArguments) } catch {
             throw FlagError("--kubelet-arg \(error)")
+        }
+        if flags.value(of: "admission-control-config-file") != nil {
+            do { _ = try AdmissionSettings(kubernetes.access) } catch {
+                throw FlagError(error.message)
+            }
         }
         if let path: String = flags.value(of: "scheduler-config") {
             do { _ = try SchedulerConfiguration(file: path) } catch {

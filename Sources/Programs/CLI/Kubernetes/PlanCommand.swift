@@ -165,12 +165,13 @@ struct PlanWorkerCommand: ReportingCommand {
         commandName: PlanProcess.name, abstract: "Compute one plan.", shouldDisplay: false)
 
     @Option var serviceCidr: String
+    @Option var admission: String?
     @Option var schedulerFile: String?
     @Flag var localStorage: Bool = false
 
     func perform() async throws {
         let report: String = try await PlanProcess.run(
-            serviceRange: serviceCidr, schedulerFile: schedulerFile,
+            serviceRange: serviceCidr, admission: admission, schedulerFile: schedulerFile,
             hasLocalStorage: localStorage)
         say(report)
         // Releasing the copy object by object would only take time.

@@ -18,6 +18,9 @@ extension ControlPlane {
             clusterID: hexadecimal(layout.clusterID), serviceCIDR: network.serviceRange,
             clusterCIDR: network.clusterRange)
         cluster.ipv6 = network.ipv6
+        cluster.clusterDomain = network.clusterDomain
+        cluster.tokenIssuers = network.tokenIssuers
+        cluster.nodePorts = network.nodePorts
         cluster.podNetwork = host.podNetwork
         cluster.proxyMode = network.proxyMode.rawValue
         cluster.disabled = kubernetes.disabled.map(\.rawValue).sorted()

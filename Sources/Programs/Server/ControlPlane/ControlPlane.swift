@@ -1,4 +1,5 @@
 import APIServer
+import Admission
 import Basics
 import Credentials
 import Dashboard
@@ -17,6 +18,7 @@ import SettingsSync
 import SignIn
 import Store
 import Supervisor
+import Tokens
 import VolumeCopies
 
 /// What makes a cluster of a store: API server, controllers and scheduler.
@@ -58,9 +60,13 @@ struct ControlPlane {
         options.bodyMemoryBytes = MemoryLimit.uploadBytes
         options.connectionMemoryBytes = MemoryLimit.userConnectionBytes
         options.isOutOfService = isOutOfService
-        options.planner = PlanProcess.planner(serviceRange: options.serviceRange, kubernetes)
+        options.admission = try AdmissionSettings(kubernetes.access, network)
+        options.planner = PlanProcess.planner(
+            serviceRange: options.serviceRange, options.admission, kubernetes)
         options.volumeBackups = volumeBackups
-        options.tokenKey = try AccessKeys(directory: directory).tokenKey()
+        let keys: TokenKeyRing = try AccessKeys(directory: directory).tokenKeys()
+        options.tokenKey = keys.signing
+        options.tokenTrust = TokenTrust(issuers: network.issuers, keys: keys.others)
         options.auditLog = try kubernetes.access.openAuditLog(log)
         let signIn: SignInService? = try kubernetes.access.openSignIn(log)
         options.externalAccess = signIn

@@ -1,3 +1,4 @@
+import Admission
 import Basics
 import Documents
 import Glibc
@@ -18,10 +19,12 @@ package enum PlanProcess {
     private static let secondsMax: UInt32 = UInt32(Rehearsal.realSecondsMax) + 10
 
     /// The server's side.
-    static func planner(serviceRange: String, _ kubernetes: KubernetesOptions) -> Planner {
+    static func planner(
+        serviceRange: String, _ admission: AdmissionSettings, _ kubernetes: KubernetesOptions
+    ) -> Planner {
         let slots = PlanSlots()
         let arguments: [String] =
-            [name, "--service-cidr", serviceRange]
+            [name, "--service-cidr", serviceRange, AdmissionSettings.flag, admission.argument]
             + (kubernetes.schedulerFile.map { ["--scheduler-file", $0] } ?? [])
             + (kubernetes.isEnabled(.localStorage) ? ["--local-storage"] : [])
         return { tenant, question async throws(APIError) in
@@ -44,15 +47,16 @@ package enum PlanProcess {
     }
 
     /// The child's side: reads a question from standard input, and returns the report.
-    package static func run(serviceRange: String, schedulerFile: String?, hasLocalStorage: Bool)
-        async throws -> String
-    {
+    package static func run(
+        serviceRange: String, admission: String?, schedulerFile: String?, hasLocalStorage: Bool
+    ) async throws -> String {
         alarm(secondsMax)
         _ = nice(10)
         // When memory runs out, the kernel should end this process first.
         try? Files.write(Bytes("1000".utf8), to: "/proc/self/oom_score_adj")
         var settings = Rehearsal.Settings()
         (settings.serviceRange, settings.providesLocalStorage) = (serviceRange, hasLocalStorage)
+        settings.admission = try AdmissionSettings(argument: admission)
         if let schedulerFile {
             settings.scheduler = try SchedulerConfiguration(file: schedulerFile)
         }

@@ -41,6 +41,7 @@ struct FamilyNetwork: Sendable {
         isUp = true
         let ranges: [IPNetwork] =
             process.kubernetes.network.nodePortRanges ?? settings.defaultNodePortRanges
+        host.nodePorts = settings.nodePortRange
         host.nodePortRanges = ranges.filter { $0.family == topology.family }
         if let external = host.publicAddress?.alone { host.nodePortRanges.append(external) }
         await startProxy(settings)

@@ -207,7 +207,7 @@ struct HostNetwork: Sendable {
         let zone = ClusterZone(
             serverAddress: address,
             ranges: families.flatMap { [$0.host.serviceRange, $0.host.clusterRange] },
-            machine: isLocal ? machine : nil)
+            machine: isLocal ? machine : nil, domain: settings.domain)
         do {
             let started: DNSPlugin = try await DNSPlugin.start(
                 address: address, port: 53, sharesPort: process.sharesPorts, zone: zone,
@@ -224,6 +224,7 @@ struct HostNetwork: Sendable {
                                 && !given.contains { $0.domain == server.domain }
                         }
                 }, log: log)
+            process.customDNS.attach(started)
             started.postFailures(to: process.faults)
             dns.withLock { $0 = started }
             await takeNewConnections(started.tcpListener)

@@ -46,6 +46,7 @@ package struct NetworkProcess: Sendable {
     let proxyMetrics: ProxyMetrics = ProxyMetrics()
     let proxyHealth: ProxyHealth = ProxyHealth()
     let faults: FaultBoard = FaultBoard()
+    let customDNS: CustomDNS = CustomDNS()
     let kubeletRedirects: KubeletRedirects = KubeletRedirects()
 
     package init(
@@ -109,6 +110,7 @@ package struct NetworkProcess: Sendable {
             await withTaskGroup(of: Void.self) { tasks in
                 tasks.addTask { await network.run(cache, group) }
                 tasks.addTask { await store.run() }
+                if kubernetes.isEnabled(.dns) { tasks.addTask { await customDNS.run(store) } }
                 tasks.addTask { await ProcessProgress.count([group]) }
                 tasks.addTask {
                     let name: String = joined?.identity.name ?? hostName()
@@ -116,6 +118,7 @@ package struct NetworkProcess: Sendable {
                         postRefusedCopies()
                         return network.proxies.flatMap(\.warnings)
                             + (network.policies?.warnings ?? []) + memory.warnings
+                            + customDNS.warnings
                     }
                 }
                 tasks.addTask { await servers.follow(channel) }
@@ -233,6 +236,7 @@ package struct NetworkProcess: Sendable {
             [host] + [$0.ipv6Address?.description].compactMap { $0 }
         }
         options.faults = faults
+        (options.clusterDomain, options.nodePorts) = (settings.clusterDomain, settings.nodePorts)
         options.reportUse = { ways?.follow($0) }
         options.trustedProxies = kubernetes.network.trustedProxies
         options.defaultCertificatePath = kubernetes.network.defaultCertificatePath

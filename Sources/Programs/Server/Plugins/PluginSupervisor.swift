@@ -1,4 +1,5 @@
 import APIServer
+import Admission
 import Basics
 import Configuration
 import Controllers
@@ -138,6 +139,10 @@ struct PluginSupervisor: Sendable {
                     servesKubernetes
                     ? ["--service-cidr", try hostFiles.network.serviceCIDR]
                     : [PluginLink.storeOnlyFlag]
+                if servesKubernetes {
+                    let admission = try AdmissionSettings(kubernetes.access, try hostFiles.network)
+                    arguments += [AdmissionSettings.flag, admission.argument]
+                }
             } else {
                 var specification = HostSpecification(directory: directory)
                 specification.kubernetes = kubernetes

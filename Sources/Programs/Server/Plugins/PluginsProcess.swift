@@ -1,5 +1,6 @@
 import AddressRecords
 import Addresses
+import Admission
 import Basics
 import Controllers
 import Credentials
@@ -16,6 +17,7 @@ import Reconciling
 import Scheduler
 import Store
 package import Supervisor
+import Tokens
 
 /// The child of a server that runs the controllers and the scheduler.
 package struct PluginsProcess: Sendable {
@@ -56,7 +58,8 @@ package struct PluginsProcess: Sendable {
         let leading: Locked<Int> = Locked(0)
         var environment: PluginEnvironment = try server.environment(
             namesOnly: [.event],
-            serviceRange: try hostFiles.network.serviceCIDR, log: log)
+            serviceRange: try hostFiles.network.serviceCIDR,
+            admission: try AdmissionSettings(kubernetes.access, try hostFiles.network), log: log)
         environment.crashDirectory = directory.pluginsPath(replica)
         environment.onLeadership = { leads in leading.withLock { $0 += leads ? 1 : -1 } }
         let joined: HostSettings? = try hostFiles.joined
@@ -105,7 +108,8 @@ package struct PluginsProcess: Sendable {
         }
         controllers.log = log
         controllers.rootCertificatePEM = try directory.apiTrust()
-        controllers.tokenKey = try AccessKeys(directory: directory).tokenKey()
+        let keys: TokenKeyRing = try AccessKeys(directory: directory).tokenKeys()
+        (controllers.tokenKey, controllers.earlierTokenKeys) = (keys.signing, keys.others)
         if Files.mayExist(directory.pkiPath + "/api-ca.key") {
             controllers.authority = try AccessKeys(directory: directory).authority()
         } else {

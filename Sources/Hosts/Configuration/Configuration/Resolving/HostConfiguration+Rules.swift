@@ -63,6 +63,12 @@ extension HostConfiguration {
         try refuse(
             "--ingress-port and --ingress-tls-port must differ",
             if: network.ingressPort != nil && network.ingressPort == network.ingressTLSPort)
+        let own: String = network.clusterDomain ?? ((try? stored.network) ?? .init()).domain
+        for upstream in network.dnsUpstreams where ".\(upstream.domain)".hasSuffix("." + own) {
+            throw FlagError(
+                "--dns-upstream \(upstream.domain)=\(upstream): the cluster answers for"
+                    + " \(upstream.domain)")
+        }
         try require("ingress-trusted-proxies", for: "ingress-proxy-protocol")
         try refuse(
             "--scheduler-metrics-port and --proxy-metrics-port must differ",
@@ -163,11 +169,12 @@ extension HostConfiguration {
             try refuse(
                 "pass --cluster-init on the first server and --server on others", if: has("server"))
             try refuse(
-                "--cluster-init takes no token: the cluster makes tokens once it is ready",
-                if: has("token") || has("token-file"))
+                "--cluster-init takes no token of `martlet token create`, but a secret of your own",
+                if: flags.value(of: "token").flatMap { JoinToken($0) } != nil)
             try refuse(
                 "a witness joins a cluster: pass --server, not --cluster-init", if: has("witness"))
         }
+        try exclude("agent-token-file", from: "agent-token")
         try require("cluster-init", for: "restore")
         try refuse(
             "--write-cni-config does not go with --pod-network cni",

@@ -4,7 +4,8 @@ import SignIn
 extension HostSetting {
     /// The settings of the audit log, of Secret encryption and of sign-in.
     static let ofAccess: [HostSetting] = section(
-        .access, (audit + identity).map { $0.of(.sharedForServers).needs(.controlPlane) })
+        .access, (audit + accounts + identity).map { $0.of(.sharedForServers).needs(.controlPlane) }
+    )
 
     private static let audit: [HostSetting] = [
         HostSetting(
@@ -25,6 +26,29 @@ extension HostSetting {
             "secrets-encryption", \.kubernetes.access.encryptsSecrets, .toggle,
             "Encrypt Secrets in the store. Stays on for the data directory."
         ).kept { $0.hasSecretsKey ? ["true"] : [] },
+    ]
+
+    private static let accounts: [HostSetting] = [
+        HostSetting(
+            "service-account-issuer", \.kubernetes.network.tokenIssuers,
+            FlagSyntax<String>.one(issuer) { " is a URL or a name without spaces, not \($0)" }
+                .named("url").each,
+            "Issuer of ServiceAccount tokens. Repeat it for earlier ones, which stay valid."
+        ).needs(.supervisor).kept { try $0.network.tokenIssuers ?? [] }
+            .forgotten { $0.network?.tokenIssuers = nil },
+        HostSetting(
+            "service-account-signing-key-file", \.kubernetes.access.signingKeyPath, .file,
+            "A private key that signs ServiceAccount tokens from now on."
+        ).needs(.supervisor),
+        HostSetting(
+            "service-account-key-file", \.kubernetes.access.verifyingKeyPaths,
+            FlagSyntax<String>.file.each,
+            "Private keys that verify tokens beside the signing key. Repeatable."
+                + " (default: all earlier keys)"
+        ).needs(.supervisor),
+        HostSetting(
+            "admission-control-config-file", \.kubernetes.access.admissionPath, .file,
+            "An AdmissionConfiguration with the default Pod Security levels."),
     ]
 
     /// Most of these have kube-apiserver's names.
@@ -89,6 +113,11 @@ extension HostSetting {
 
     private static var auditLimit: FlagSyntax<Int> {
         .integer(1...1_000_000) { _ in " must be between 1 and 1000000" }
+    }
+
+    private static func issuer(_ text: String) -> String? {
+        let isPlain: Bool = text.utf8.allSatisfy { (0x21...0x7e).contains($0) }
+        return isPlain && (1...512).contains(text.utf8.count) ? text : nil
     }
 
     private static func signIn(_ name: String, _ valueName: String, _ help: String) -> HostSetting {

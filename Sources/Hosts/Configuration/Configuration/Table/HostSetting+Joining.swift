@@ -16,6 +16,13 @@ extension HostSetting {
             "Start a cluster that other hosts can join, unless this host has one."
         ).memory(.once),
         HostSetting(
+            "agent-token", \.options.agentToken, .text.named("token"),
+            "A secret of your choice with which agents can join, but no servers."
+        ).memory(.once).needs(.controlPlane),
+        HostSetting(
+            "agent-token-file", \.options.agentTokenPath, .file, "File that holds that secret."
+        ).memory(.once).needs(.controlPlane),
+        HostSetting(
             "tls-san", \.options.tlsNames, .list(tlsNames),
             "Further name or address for the API's certificate; repeatable."
         ).needs(.controlPlane).kept { try $0.joined?.tlsNames ?? [] }
@@ -51,7 +58,8 @@ extension HostSetting {
         ).kept { [try $0.joined?.server?.description].compactMap { $0 } },
         HostSetting(
             "token", \.options.token, .text,
-            "Token from `martlet token create`. By default from MARTLET_TOKEN."
+            "Token from `martlet token create`, or a secret that the first server has too."
+                + " By default from MARTLET_TOKEN."
         ).memory(.once),
         HostSetting("token-file", \.options.tokenPath, .path, "File that holds the token.")
             .memory(.once),
@@ -73,12 +81,14 @@ extension HostSetting {
         ).needs(.node),
         HostSetting(
             "node-label", \.options.labels, .list(labels).named("key=value"),
-            "Label of a new Node; repeatable."
-        ).needs(.node),
+            "Label of the Node; repeatable."
+        ).needs(.node).kept { try $0.joined?.identity.labels.map { "\($0)=\($1)" }.sorted() ?? [] }
+            .forgotten { $0.member?.identity.labels = [:] },
         HostSetting(
             "node-taint", \.options.taints, .list(taints).named("key[=value]:effect"),
-            "Taint of a new Node; repeatable."
-        ).needs(.node),
+            "Taint of the Node; repeatable."
+        ).needs(.node).kept { try $0.joined?.identity.taints.map(\.text) ?? [] }
+            .forgotten { $0.member?.identity.taints = [] },
         HostSetting(
             "cni-conf-dir", \.options.cniConfiguration, .folder,
             "With --pod-network cni: the configuration. By default /etc/cni/net.d."

@@ -28,6 +28,20 @@ extension HostSetting {
             [try $0.network.clusterRanges.map(\.description).joined(separator: ",")]
         },
         HostSetting(
+            "cluster-domain", \.kubernetes.network.clusterDomain,
+            .one(NetworkOptions.domain) { " \($0) is not a DNS name of at most 120 characters" }
+                .named("domain"),
+            "DNS domain of Services and pods. By default cluster.local."
+        ).needs(.supervisor).kept { [try $0.network.domain] },
+        HostSetting(
+            "service-node-port-range", \.kubernetes.network.nodePorts,
+            .one(NetworkOptions.nodePorts) { " is FIRST-LAST within 1-65535, not \($0)" }
+                .named("first-last"),
+            "Ports that Services get as node ports. By default 30000-32767."
+        ).of(.sharedForServers).needs(.supervisor, .controlPlane).kept {
+            try $0.network.nodePorts.map { ["\($0.lowerBound)-\($0.upperBound)"] } ?? []
+        }.forgotten { $0.network?.nodePorts = nil },
+        HostSetting(
             "proxy-mode", \.kubernetes.network.proxyMode,
             .one(ProxyMode.init) { " \($0) is not nftables, iptables or ipvs" },
             "How Services are routed: nftables (the default), iptables or ipvs."
@@ -112,9 +126,6 @@ extension HostSetting {
         // Active Directory has zones such as _msdcs.
         guard domain.isEmpty || NameRules.dnsSubdomain(domain.replacing("_", with: "x")).isEmpty
         else { throw FlagError("--\(flag) \(text): \(domain) is not a domain name") }
-        guard !".\(domain)".hasSuffix("." + NetworkConstants.clusterDomain) else {
-            throw FlagError("--\(flag) \(text): the cluster answers for \(domain)")
-        }
         return upstream
     }
 

@@ -33,6 +33,8 @@ package struct HostSettings: Codable, Sendable, Equatable {
     package var server: ServerAddress?
     /// The id of the token with which the host last joined again.
     package var rejoinToken: String?
+    /// The tokens that the latest start of this server has chosen for the cluster.
+    package var chosenTokens: [ChosenToken.Digest]?
     /// Tells a cluster that was restored with `--as-copy` from its original and from other copies.
     package var copyID: String?
     /// The components that the servers had turned off when an agent last asked.

@@ -1,12 +1,13 @@
 package import Basics
 import CMartlet
 import Host
+import Kinds
 package import PluginParameters
 
 /// The cluster's address ranges, and how its Services are routed.
 package struct NetworkSettings: Codable, Sendable, Hashable {
     private enum CodingKeys: String, CodingKey {
-        case proxyMode, ipv6
+        case proxyMode, ipv6, clusterDomain, tokenIssuers, nodePorts
         case serviceRange = "serviceCIDR"
         case clusterRange = "clusterCIDR"
         case isClusterRangeFixed = "clusterCIDRFixed"
@@ -26,8 +27,20 @@ package struct NetworkSettings: Codable, Sendable, Hashable {
     package var proxyMode: ProxyMode = .nftables
     /// Nil in an IPv4 cluster.
     package var ipv6: IPv6Ranges?
+    // These three are nil for the default.
+    package var clusterDomain: String?
+    package var tokenIssuers: [String]?
+    package var nodePorts: ClosedRange<Int>?
 
     package init() {}
+
+    /// The DNS domain of Services and pods.
+    package var domain: String { clusterDomain ?? NetworkConstants.clusterDomain }
+    /// Those of ServiceAccount tokens. New tokens name the first.
+    package var issuers: [String] { (tokenIssuers ?? []) + ["https://" + apiName] }
+    package var nodePortRange: ClosedRange<Int> { nodePorts ?? ServiceDefaults.nodePorts }
+    /// The API's full name in the cluster's DNS.
+    package var apiName: String { "kubernetes.default.svc." + domain }
 
     /// One for each family, IPv4 first.
     package var serviceRanges: [IPNetwork] { [serviceRange, ipv6?.service].compactMap { $0 } }
@@ -69,8 +82,7 @@ package struct NetworkSettings: Codable, Sendable, Hashable {
     /// The names by which pods reach the API, for its certificate.
     package var apiServerNames: [String] {
         [
-            "kubernetes.default", "kubernetes.default.svc",
-            "kubernetes.default.svc." + NetworkConstants.clusterDomain, apiAddress.description,
+            "kubernetes.default", "kubernetes.default.svc", apiName, apiAddress.description,
             hostAddress.description,
         ]
     }
@@ -96,6 +108,9 @@ package struct NetworkSettings: Codable, Sendable, Hashable {
         guard accepted == [serviceRange, clusterRange, ipv6?.service, ipv6?.cluster] else {
             throw HostError("the field network has an invalid range")
         }
+        guard NetworkOptions.domain(domain) == domain,
+            nodePortRange.clamped(to: 1...65_535) == nodePortRange
+        else { throw HostError("the field network has an invalid domain or range of node ports") }
     }
 }
 

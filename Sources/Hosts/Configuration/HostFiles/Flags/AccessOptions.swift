@@ -5,7 +5,7 @@ package import Host
 package import Logging
 package import SignIn
 import Supervisor
-import Tokens
+package import Tokens
 
 /// Settings of sign-in, the audit log and of Secret encryption.
 package struct AccessOptions: Codable, Sendable, Equatable {
@@ -15,13 +15,34 @@ package struct AccessOptions: Codable, Sendable, Equatable {
     package var auditLogBackups: Int = 10
     package var encryptsSecrets: Bool = false
     package var signIn: SignInFlags = SignInFlags()
+    package var signingKeyPath: String?
+    package var verifyingKeyPaths: [String]?
+    package var admissionPath: String?
 
     package init() {}
 
     /// Throws for a file that no server could start with, so that a start fails once and not in
     /// every restart of every server.
     package func checkFiles() throws(HostError) {
-        _ = (try openAuditLog(.process), try openSignIn(.process))
+        _ = (try openAuditLog(.process), try openSignIn(.process), try readTokenKeys())
+    }
+
+    /// The keys for ServiceAccount tokens, as far as flags name them.
+    package func readTokenKeys() throws(HostError) -> (signing: TokenKey?, verifying: [TokenKey]?) {
+        func read(_ path: String, _ flag: String) throws(HostError) -> TokenKeyRing {
+            let text: String = try Files.loadText(path)
+            do { return try TokenKeyRing(pem: text) } catch {
+                throw HostError("--\(flag) \(path): \(error)")
+            }
+        }
+        var (signing, verifying): (TokenKey?, [TokenKey]) = (nil, [])
+        if let signingKeyPath {
+            signing = try read(signingKeyPath, "service-account-signing-key-file").signing
+        }
+        for path in verifyingKeyPaths ?? [] {
+            verifying += try read(path, "service-account-key-file").all
+        }
+        return (signing, verifying.isEmpty ? nil : verifying)
     }
 
     /// Nil if no flag asks for it.

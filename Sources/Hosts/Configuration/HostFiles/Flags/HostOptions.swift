@@ -26,6 +26,8 @@ package struct HostOptions: Codable, Sendable, Equatable {
 
     // Only servers have these.
     package var isWitness: Bool = false
+    package var agentToken: String?
+    package var agentTokenPath: String?
     package var podNetwork: PodNetworkMode?
     package var tlsNames: [String] = []
     package var apiPort: UInt16?
@@ -38,26 +40,65 @@ package struct HostOptions: Codable, Sendable, Equatable {
     package var restore: RestoreRequest?
     package var backups: BackupSettings.Request = BackupSettings.Request()
 
-    /// The token is a secret, and so is never encoded. Neither is `apiAddress`, which only the
+    /// The tokens are secrets, and so are never encoded. Neither is `apiAddress`, which only the
     /// start acts on, and whose two kinds of nil JSON cannot tell apart.
     private enum CodingKeys: CodingKey {
         case role, server, tokenPath, rejoins, name, address, ipv6Address, externalAddress
         case externalIPv6Address, labels, taints, cniConfiguration, cniPlugins, runtime, kubernetes
         case isWitness, podNetwork, tlsNames, apiPort, addressPool, storePort, externalStore
-        case manifestFolder, restore, backups
+        case manifestFolder, restore, backups, agentTokenPath
     }
 
     package init(role: HostRole) { self.role = role }
 
     /// Only the first start needs the token, so its file may be deleted afterwards.
-    package func readToken() throws(HostError) -> JoinToken {
-        var text: String? = token
-        if let tokenPath { text = try Files.loadText(tokenPath) }
-        guard let text else { throw HostError("--server needs --token or --token-file") }
-        guard let parsed = JoinToken(text) else {
+    package func readToken() throws(HostError) -> GivenToken {
+        guard let found = try Self.read(token, at: tokenPath, flag: "--token") else {
+            throw HostError("--server needs --token or --token-file")
+        }
+        return found
+    }
+
+    /// The tokens that a server's flags choose for its cluster.
+    ///
+    /// - Parameters:
+    ///   - isFirst: whether the server has joined no other, so that `--token` is its choice.
+    ///   - isNew: whether the files must be there.
+    package func chosenTokens(isFirst: Bool, isNew: Bool) throws(HostError) -> [ChosenToken.Digest]
+    {
+        let flags: [(role: HostRole, text: String?, path: String?, name: String)] = [
+            (.server, token, tokenPath, "--token"),
+            (.agent, agentToken, agentTokenPath, "--agent-token"),
+        ]
+        var digests: [ChosenToken.Digest] = []
+        for (role, text, path, name) in flags where role == .agent || isFirst {
+            if let path, !isNew, !Files.mayExist(path) { continue }
+            switch try Self.read(text, at: path, flag: name) {
+            case .chosen(let chosen)?: digests.append(chosen.digest(for: role))
+            // MARTLET_TOKEN may hold one for another host, and a former joiner still has its own.
+            case .generated? where role == .agent || isNew && path != nil:
+                throw HostError("\(path ?? name) must hold a secret of your own choice")
+            case .generated?, nil: break
+            }
+        }
+        guard Set(digests.map(\.id)).count == digests.count else {
+            throw HostError("--agent-token must differ from --token, which lets servers join")
+        }
+        return digests
+    }
+
+    private static func read(_ given: String?, at path: String?, flag: String) throws(HostError)
+        -> GivenToken?
+    {
+        var text: String? = given
+        if let path { text = try Files.loadText(path) }
+        guard let text else { return nil }
+        guard let parsed = GivenToken(text) else {
             throw HostError(
-                "\(tokenPath ?? "--token") does not hold a valid token"
-                    + UserFile.remark(on: Bytes(text.utf8)), remedy: .passWholeToken)
+                "\(path ?? flag) does not hold a valid token"
+                    + UserFile.remark(on: Bytes(text.utf8))
+                    + ", or a secret of at least \(ChosenToken.lengthMin) characters",
+                remedy: .passWholeToken)
         }
         return parsed
     }

@@ -1,4 +1,5 @@
 package import Basics
+import Objects
 package import PluginParameters
 
 /// What the network flags ask for. Nil means the remembered value or the default.
@@ -8,6 +9,9 @@ package struct NetworkOptions: Codable, Sendable, Equatable {
     package var ipv6ServiceRange: IPNetwork?
     package var ipv6ClusterRange: IPNetwork?
     package var proxyMode: ProxyMode?
+    package var clusterDomain: String?
+    package var tokenIssuers: [String]?
+    package var nodePorts: ClosedRange<Int>?
     /// Where the host has further addresses with node ports.
     package var nodePortRanges: [IPNetwork]?
     package var dnsUpstreams: [DNSUpstream] = []
@@ -40,6 +44,24 @@ package struct NetworkOptions: Codable, Sendable, Equatable {
     }
 
     package static func clusterRange(_ text: String) -> IPNetwork? { range(text, 8...23) }
+
+    /// Parses `--cluster-domain`; nil if it is not valid, or leaves no room for a Service's name.
+    package static func domain(_ text: String) -> String? {
+        let name: String = (text.hasSuffix(".") ? String(text.dropLast()) : text).lowercased()
+        let isValid: Bool =
+            name.utf8.count <= 120 && NameRules.dnsSubdomain(name).isEmpty
+            && name.split(separator: ".").allSatisfy { $0.utf8.count <= 63 }
+        return isValid ? name : nil
+    }
+
+    /// Parses `--service-node-port-range`; nil if it is not valid.
+    package static func nodePorts(_ text: String) -> ClosedRange<Int>? {
+        let parts: [Substring] = text.split(separator: "-", omittingEmptySubsequences: false)
+        guard parts.count == 2, let first = UInt16(parts[0]), let last = UInt16(parts[1]),
+            first > 0, first <= last
+        else { return nil }
+        return Int(first)...Int(last)
+    }
 
     /// Parses `--nodeport-addresses`; nil if it is not valid.
     package static func nodePortRanges(_ text: String) -> [IPNetwork]? {

@@ -9,6 +9,9 @@ public struct HostIdentity: Codable, Sendable, Equatable {
     public var storePort: UInt16 = 2379
     public var labels: [String: String] = [:]
     public var taints: [NodeTaint] = []
+    // These two count when the Node is created.
+    package var hasCloudProvider: Bool?
+    package var providerID: String?
     /// Chosen before the first request, so that a repeated join is not taken for a duplicate.
     public var secret: String = HostIdentity.newSecret()
     /// The cluster's signature of name, role and secret. It replaces the token after the join.

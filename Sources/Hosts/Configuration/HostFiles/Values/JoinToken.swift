@@ -17,6 +17,11 @@ public struct JoinToken: Sendable, Hashable, CustomStringConvertible {
         secret = randomHex(bytes: 16)
     }
 
+    /// The form in which a chosen token is sent, once the CA is known.
+    package init(_ chosen: ChosenToken, authorityPEM: String) {
+        (authorityHash, id, secret) = (sha256(authorityPEM), chosen.id, chosen.secret)
+    }
+
     /// Ignores white space and a byte order mark, which files and terminals add.
     public init?(_ text: String) {
         let clean: String = text.filter { !$0.isWhitespace && $0 != "\u{feff}" }

@@ -6,6 +6,8 @@ public struct NodeTaint: Codable, Sendable, Equatable {
     public let value: String
     public let effect: String
 
+    package var text: String { "\(key)\(value.isEmpty ? "" : "=" + value):\(effect)" }
+
     public init?(_ text: String) {
         let parts: [Substring] = text.split(separator: ":", omittingEmptySubsequences: false)
         guard parts.count == 2 else { return nil }

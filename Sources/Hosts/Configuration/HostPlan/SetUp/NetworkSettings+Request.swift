@@ -12,6 +12,8 @@ extension NetworkSettings {
     /// Takes the settings that may change at any start.
     package mutating func adoptModes(_ asked: NetworkOptions) {
         proxyMode = asked.proxyMode ?? proxyMode
+        tokenIssuers = asked.tokenIssuers ?? tokenIssuers
+        nodePorts = asked.nodePorts ?? nodePorts
     }
 
     /// Takes the IPv6 ranges of the flags. They can be added if `mayAdd`, and never change.

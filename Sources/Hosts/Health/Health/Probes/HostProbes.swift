@@ -125,7 +125,7 @@ package final class HostProbes: Sendable {
         let (dns, api) = (network.hostAddress, network.serviceRange.host(1))
         let relay = joined == nil ? "the API's TCP port" : "TCP port \(HostSettings.relayPort)"
         return switch kind {
-        case .dns: (.lookup(dns), problem("DNS at \(dns)", "UDP port 53"))
+        case .dns: (.lookup(dns, name: network.apiName), problem("DNS at \(dns)", "UDP port 53"))
         case .api: (.connection(api), problem("the API at \(api)", relay))
         case .podNetwork, .clock: nil
         }

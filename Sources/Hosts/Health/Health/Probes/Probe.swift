@@ -1,12 +1,11 @@
 import Basics
 import Glibc
 import NIOCore
-import PluginParameters
 
 /// One question from the pod network.
 enum Probe: Hashable {
-    /// Looks up the API's Service at this name server.
-    case lookup(IPAddress)
+    /// Looks up a name at this name server.
+    case lookup(IPAddress, name: String)
     /// Connects to the HTTPS port.
     case connection(IPAddress)
     /// An ICMP echo in an IP packet of this size.
@@ -61,7 +60,7 @@ enum Probe: Hashable {
     private func send(on socket: Int32, id: Bytes) throws {
         let (address, port, message): (IPAddress, Int, Bytes) =
             switch self {
-            case .lookup(let address): (address, 53, Self.query(id: id))
+            case .lookup(let address, let name): (address, 53, Self.query(name, id: id))
             case .connection(let address): (address, 443, [])
             case .echo(let address, let bytes): (address, 0, Self.echoRequest(id: id, bytes: bytes))
             }
@@ -82,9 +81,8 @@ enum Probe: Hashable {
         return count == bytes && head[20] == 0 && head[24...].starts(with: id)
     }
 
-    private static func query(id: Bytes) -> Bytes {
+    private static func query(_ name: String, id: Bytes) -> Bytes {
         var message: Bytes = id + [1, 0, 0, 1, 0, 0, 0, 0, 0, 0]
-        let name = "kubernetes.default.svc." + NetworkConstants.clusterDomain
         for label in name.utf8.split(separator: UInt8(ascii: ".")) {
             message += [UInt8(label.count)] + Bytes(label)
         }

@@ -23,8 +23,7 @@ extension Enrollment {
         identity.proof = nil
         let (token, client, cluster): (JoinToken, JoinClient, ClusterDescription)
         do {
-            token = try options.readToken()
-            client = try await JoinClient.pinned(to: token, server: server)
+            (client, token) = try await JoinClient.trusting(try options.readToken(), server: server)
             cluster = try await client.ask(.describe, JoinRequest(identity, token: token))
         } catch {
             // The flag may stay in a configuration file after its token has expired or is deleted.

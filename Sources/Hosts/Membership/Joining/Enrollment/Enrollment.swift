@@ -6,6 +6,7 @@ package import HostFiles
 import HostPlan
 import Objects
 import PluginParameters
+import Resources
 package import Supervisor
 
 /// Makes a host a member of a multi-host cluster: it founds one, joins one, or starts again.
@@ -37,6 +38,9 @@ package struct Enrollment {
         let found: HostAddress = try Self.address(options, remembered: try hostFiles.joined)
         host = try plan.settings(hostName: hostName(), address: found.address)
         found.record(in: &host)
+        let node = try NodeSettings(arguments: options.kubernetes.kubeletArguments)
+        host.identity.hasCloudProvider = node.hasCloudProvider ? true : nil
+        host.identity.providerID = node.providerID
     }
 
     /// - Parameter snapshot: prepared by `ClusterRestore`, for the store to begin with.
@@ -47,6 +51,15 @@ package struct Enrollment {
                     + " --data-dir")
         }
         if !plan.isNew { try checkChangedAPIAddress() }
+        if options.role == .server {
+            let chosen: [ChosenToken.Digest] = try options.chosenTokens(
+                isFirst: snapshot != nil || host.server == nil, isNew: plan.isNew)
+            host.chosenTokens = chosen.isEmpty ? nil : chosen
+        }
+        if snapshot != nil || plan.way == .found {
+            network.clusterDomain =
+                options.kubernetes.network.clusterDomain ?? network.clusterDomain
+        }
         if let snapshot { return try restore(snapshot) }
         return try await enter()
     }
@@ -91,8 +104,9 @@ package struct Enrollment {
     }
 
     private mutating func join(_ server: ServerAddress) async throws -> ClusterLayout {
-        let token: JoinToken = try options.readToken()
-        let client: JoinClient = try await JoinClient.pinned(to: token, server: server)
+        let (client, token): (JoinClient, JoinToken) = try await JoinClient.trusting(
+            try options.readToken(), server: server
+        ) { [notify] in notify(.progress("waiting for the cluster: " + $0)) }
         let cluster: ClusterDescription = try await client.ask(
             .describe, JoinRequest(host.identity, token: token))
         var layout: ClusterLayout = try adopt(cluster)
@@ -150,6 +164,9 @@ package struct Enrollment {
         network.serviceRange = cluster.serviceCIDR
         network.clusterRange = cluster.clusterCIDR
         network.ipv6 = cluster.ipv6
+        network.clusterDomain = cluster.clusterDomain
+        network.tokenIssuers = cluster.tokenIssuers
+        network.nodePorts = cluster.nodePorts
         network.proxyMode = ProxyMode(rawValue: cluster.proxyMode) ?? .nftables
         host.podNetwork = cluster.podNetwork
         host.copyID = cluster.copyID
@@ -174,7 +191,7 @@ package struct Enrollment {
             throw HostError("a --rejoin was interrupted; \(host.identity.rejoinAdvice)")
         }
         // After a rejoin, a configuration file may still hold a token of the earlier CAs.
-        if host.rejoinToken == nil, let token = try? options.readToken(),
+        if host.rejoinToken == nil, case .generated(let token)? = try? options.readToken(),
             !token.pins(try directory.apiTrust()),
             try !Authorities.installed(in: directory).formerPins.contains(token.authorityHash)
         {

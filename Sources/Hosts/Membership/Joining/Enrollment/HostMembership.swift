@@ -32,6 +32,7 @@ package actor HostMembership {
     private var isRotationReported: Bool = false
     private var witnessTurn: WitnessTurn = WitnessTurn()
     private var lastFailure: String = ""
+    private var toldRefusals: Set<String> = []
     private var onRemoval: (@Sendable () async -> Void)?
     private var leaving: Task<Void, Never>?
     private var lastRegistration: Task<Bool, Never>?
@@ -177,6 +178,17 @@ package actor HostMembership {
         if isCurrent, await isRenewalDue() {
             try await onThread { [directory] in try directory.install(response.files) }
             log.info("renewed the node's certificates")
+        }
+        for refusal in response.refusals ?? [] where toldRefusals.insert(refusal).inserted {
+            log.warning(refusal)
+            link?.send(.notice("warning: " + refusal))
+        }
+        if host.identity.role == .agent {
+            try await onThread { [directory] in
+                _ = try directory.updateSettings {
+                    $0.network?.nodePorts = response.cluster.nodePorts
+                }
+            }
         }
         let updated: HostSettings =
             try await onThread { [directory] in

@@ -8,6 +8,7 @@ import Kinds
 import ObjectCache
 import Objects
 import Pipeline
+import Resources
 import Store
 import Views
 
@@ -127,6 +128,7 @@ package struct HostRegistry: Sendable {
         var keys: [Bytes] = claims.filter { $0.value == Bytes(name.utf8) }.map(\.key)
         keys += [ServerList.key(name), HostKeys.backupsKey(name), HostKeys.nameKey(name)]
         keys += [RotationService.key(name), Self.witnessPrefix + name.utf8, CloneGuard.key(name)]
+        keys.append(NodeMarks.key(name))
         keys += try await store.records(under: HostKeys.backupsKey(name + "/")).map(\.key)
         try await store.apply(keys.map { .delete(key: $0) })
         ranges.rewind()
@@ -207,13 +209,12 @@ package struct HostRegistry: Sendable {
         node.spec.podCIDR = range.description
         let second: IPNetwork? = ipv6Range?.nodeRange(matching: range, in: clusterRange)
         node.spec.podCIDRs = [range, second].compactMap { $0?.description }
-        node.spec.taints = host.taints.map { given in
-            var taint = CoreV1.Taint()
-            taint.key = given.key
-            taint.value = given.value
-            taint.effect = given.effect
-            return taint
+        node.spec.taints = host.taints.map(CoreV1.Taint.init(given:))
+        let cloud: CoreV1.Taint = CloudProvider.taint
+        if host.hasCloudProvider == true, !host.taints.contains(where: { $0.key == cloud.key }) {
+            node.spec.taints.append(cloud)
         }
+        if let id: String = host.providerID { node.spec.providerID = id }
         _ = try await pipeline.create(.node, node.json, namespace: "", options)
         return range
     }

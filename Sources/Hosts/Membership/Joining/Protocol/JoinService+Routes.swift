@@ -10,7 +10,9 @@ import Store
 
 extension JoinService {
     /// A joining host is not yet a user of the API. Its token or proof is in the body.
-    private static let openRoutes: [JoinRoute] = [.authority, .successors, .describe, .register]
+    private static let openRoutes: [JoinRoute] = [
+        .authority, .successors, .prove, .describe, .register,
+    ]
 
     /// The route of a join request; nil for any other.
     public func route(for head: HTTPRequestHead) -> PortRoute? {

@@ -30,6 +30,8 @@ public final class JoinService: Sendable {
     private let sharedKeys: SharedKeys
     private let log: Logger
     private let revokedGroups: Locked<Set<String>> = Locked([])
+    /// Whether the store has the tokens that this server's flags choose.
+    private let hasChosen: Locked<Bool> = Locked(false)
 
     /// `admin` is nil on an external etcd.
     package init(
@@ -79,6 +81,11 @@ public final class JoinService: Sendable {
     func answer(_ route: JoinRoute, _ body: Bytes) async throws -> Bytes {
         switch route {
         case .authority: return try JoinCoding.encode(rotation.running.apiTrust)
+        case .prove:
+            guard hasChosen.withLock({ $0 }) else { throw rejection(503, "\(own) is starting") }
+            let trust: String = rotation.running.apiTrust
+            return try JoinCoding.encode(
+                try await tokens.answer(try JoinCoding.decode(body), authorityPEM: trust))
         case .successors: return try JoinCoding.encode(rotation.running.successors)
         case .authorities: return try JoinCoding.encode(try rotation.newest())
         case .rotate:
@@ -158,6 +165,8 @@ public final class JoinService: Sendable {
         var listed: ServerAddress = own
         if rotation.running.serial > 0 { listed.rotation = rotation.running.serial }
         try await servers.publish(listed)
+        try await tokens.choose(try hostFiles.joined?.chosenTokens ?? [], by: own.name, now: .now())
+        hasChosen.withLock { $0 = true }
     }
 
     /// A replica at a new address hears nothing from the leader until the members know of it.
@@ -195,6 +204,7 @@ public final class JoinService: Sendable {
             }
         }
         await clones.note(host)
+        let refusals: [String] = host.isWitness == true ? [] : try await hosts.updateMarks(of: host)
         if host.role == .server, request.clusterID == cluster.clusterID {
             try await followMove(of: host)
         }
@@ -207,11 +217,13 @@ public final class JoinService: Sendable {
             log.info("\(host.role) \(host.name) at \(host.address) joined with pods in \(range)")
         }
         let member: Member? = isNewServer ? try await member(host.name) : nil
-        return JoinResponse(
+        var response = JoinResponse(
             cluster: cluster, proof: credentials.proof(of: host), podCIDR: range,
             servers: servers.isEmpty ? [own] : servers, files: files,
             rotation: rotation.running.serial, authorities: authorities,
             memberID: member.map { hexadecimal($0.id) })
+        response.refusals = refusals.isEmpty ? nil : refusals
+        return response
     }
 
     private func requireOutsidePool(_ host: HostIdentity) async throws {

@@ -28,6 +28,36 @@ struct TokenRegistry: Sendable {
         try await store.apply([.put(key: key(record.id), value: value, lease: 0)])
     }
 
+    /// Stores the tokens of a server's flags, in place of those that were chosen before.
+    func choose(_ chosen: [ChosenToken.Digest], by server: String, now: WallTime) async throws {
+        for digest in chosen {
+            let former: [TokenRecord] = try await all().filter {
+                $0.isChosen == true && $0.role == digest.role && $0.id != digest.id
+            }
+            let record = TokenRecord(
+                digest, expires: now.adding(seconds: Self.lifetimeSecondsMax),
+                description: "chosen on \(server)")
+            let value: Bytes = try JoinCoding.encode(record)
+            try await store.apply(
+                former.map { .delete(key: key($0.id)) }
+                    + [.put(key: key(digest.id), value: value, lease: 0)])
+        }
+    }
+
+    /// Answers a host that knows a token. Any other learns nothing to try guesses against.
+    func answer(_ proof: TokenProof, authorityPEM: String) async throws -> TokenProof {
+        let found: KeyValue? =
+            proof.id.utf8.count == 8 ? try await store.record(key(proof.id)) : nil
+        guard let record: TokenRecord = try found.map({ try JoinCoding.decode($0.value) }),
+            proof.isValid(by: .host, secretHash: record.secretHash, authorityPEM: authorityPEM)
+        else {
+            throw rejection(
+                401, "the token is wrong or was deleted, or the connection is intercepted")
+        }
+        return TokenProof(
+            by: .server, id: record.id, secretHash: record.secretHash, authorityPEM: authorityPEM)
+    }
+
     func delete(_ id: String) async throws {
         guard try await store.record(key(id)) != nil else {
             throw rejection(404, "there is no token \(id)")

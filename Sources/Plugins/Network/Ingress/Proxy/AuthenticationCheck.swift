@@ -29,7 +29,10 @@ final class AuthenticationCheck: Downstream {
     private var trial: Trial?
     private var awaitsHead: Bool = false
 
-    init(_ rule: ForwardAuthentication, about values: RequestTemplate.Values, in router: Router) {
+    init(
+        _ rule: ForwardAuthentication, about values: RequestTemplate.Values, in router: Router,
+        domain: String
+    ) {
         self.rule = rule
         let namespace: String = values.backend.route.namespace
         self.namespace = namespace
@@ -48,7 +51,8 @@ final class AuthenticationCheck: Downstream {
             }
             return NamedServer(
                 name: url.host, port: UInt16(clamping: url.port), appProtocol: url.scheme,
-                followsAlias: true)
+                followsAlias: true
+            ).within(domain)
         }
     }
 

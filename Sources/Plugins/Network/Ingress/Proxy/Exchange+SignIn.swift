@@ -44,7 +44,9 @@ extension Exchange {
     {
         // An answer holds for retries, but not for another version of the Ingress.
         if let check = authentication, check.rule === rule { return check.answer }
-        let check = AuthenticationCheck(rule, about: values, in: worker.routes.ingresses)
+        let check = AuthenticationCheck(
+            rule, about: values, in: worker.routes.ingresses,
+            domain: worker.names.domain.withLock { $0 })
         authentication?.cancel()
         authentication = check
         try check.ask(about: values, for: self)

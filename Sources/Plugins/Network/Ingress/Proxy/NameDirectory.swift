@@ -5,6 +5,7 @@ import Kinds
 import NIOPosix
 import ObjectCache
 import Objects
+import PluginParameters
 import Reconciling
 import Streams
 import Views
@@ -55,6 +56,8 @@ final class NameDirectory: Sendable {
     }
 
     let forwarder: Locked<Forwarder> = Locked(Forwarder())
+    /// The cluster's.
+    let domain: Locked<String> = Locked(NetworkConstants.clusterDomain)
     private let state: Locked<State> = Locked(State())
 
     private static func threads(_ count: Int) -> NIOThreadPool {
@@ -115,6 +118,7 @@ final class NameDirectory: Sendable {
     /// Never waits. Nil means that the caller should ask again after a pause.
     func find(_ named: NamedServer, for namespace: String) -> Result<IngressRoutes.Backend, Fault>?
     {
+        let named: NamedServer = named.within(domain.withLock { $0 })
         let first: ObjectReference? = named.service
         let expanded: NamedServer? = named.followsAlias ? named.expanded : nil
         let meant: ObjectReference? = expanded?.service
@@ -127,6 +131,7 @@ final class NameDirectory: Sendable {
             }
             if named.followsAlias, let name = service.flatMap({ state.aliases[$0] }) {
                 server = NamedServer(name: name, port: named.port, appProtocol: named.appProtocol)
+                    .within(named.domain)
                 service = server.service
             }
             let sources: [CachedObject] = service.flatMap { state.services[$0] } ?? []

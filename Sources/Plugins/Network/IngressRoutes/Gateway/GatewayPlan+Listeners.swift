@@ -130,8 +130,6 @@ private struct Claims {
 }
 
 extension GatewayPlan {
-    private static let nodePorts: ClosedRange<Int> = 30_000...32_767
-
     /// Decides anew for all Gateways and ListenerSets, oldest first.
     mutating func settleListeners() {
         let earlier: [ObjectReference: [ListenerState]] = listeners.states
@@ -385,7 +383,7 @@ extension GatewayPlan {
         let isEverywhere: Bool =
             host.listensEverywhere && (port.isUDP || !host.singleAddressPorts.contains(port.number))
         if reserved.contains(port.number), isShared || isEverywhere { return "Martlet" }
-        if Self.nodePorts.contains(port.number) { return "the range of node ports" }
+        if host.nodePorts.contains(port.number) { return "the range of node ports" }
         let isBalanced: Bool =
             isShared
             && balancers.values.contains {

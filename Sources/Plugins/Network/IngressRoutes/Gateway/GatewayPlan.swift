@@ -21,6 +21,7 @@ package struct ListenerHost: Sendable {
     package var reservedUDPPorts: Set<Int> = []
     /// The reserved TCP ports that are bound at one address, and thus free at a Gateway's own.
     package var singleAddressPorts: Set<Int> = []
+    package var nodePorts: ClosedRange<Int> = ServiceDefaults.nodePorts
     /// Where a LoadBalancer Service would compete with a listener.
     package var address: String?
     /// For the status of Gateways.

@@ -21,6 +21,8 @@ package struct NamedServer: Sendable, Hashable {
     /// Whether the name may be that of an ExternalName Service, or a Service's short name. A
     /// backend's may not, because that would lead past the list of allowed names.
     package var followsAlias: Bool = false
+    /// The cluster's.
+    package var domain: String = NetworkConstants.clusterDomain
 
     package init(name: String, port: UInt16, appProtocol: String, followsAlias: Bool = false) {
         (self.name, self.port, self.appProtocol) = (name, port, appProtocol)
@@ -36,11 +38,18 @@ package struct NamedServer: Sendable, Hashable {
         return NamedServer(name: name + ".svc", port: port, appProtocol: appProtocol)
     }
 
+    /// The same name in a cluster with this domain.
+    package func within(_ domain: String) -> NamedServer {
+        var server: NamedServer = self
+        server.domain = domain
+        return server
+    }
+
     private var inCluster: (service: ObjectReference, hostname: String?)? {
         let labels: [String] = name.split(separator: ".").map(String.init)
         for start in 0...1 {
             let zone: String = labels.dropFirst(start + 2).joined(separator: ".")
-            guard zone == "svc" || zone == "svc." + NetworkConstants.clusterDomain else { continue }
+            guard zone == "svc" || zone == "svc." + domain else { continue }
             let found = ObjectReference(.service, namespace: labels[start + 1], name: labels[start])
             return (found, labels[..<start].first)
         }

@@ -111,7 +111,7 @@ package struct VirtualServers: Sendable {
         let isLocal: Bool =
             target.address == host.externalAddress
             || host.nodes.contains { $0.address == target.address }
-        return isLocal && (30_000...32_767).contains(target.port)
+        return isLocal && host.nodePorts.contains(Int(target.port))
     }
 
     private static func name(_ frontend: Frontend) -> String {

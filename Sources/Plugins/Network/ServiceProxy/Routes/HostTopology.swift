@@ -30,6 +30,7 @@ public struct HostTopology: Sendable, Hashable {
     public var externalAddress: IPAddress?
     /// The node's ExternalIP. A router may translate it to the node address.
     public var publicAddress: IPAddress?
+    package var nodePorts: ClosedRange<Int> = ServiceDefaults.nodePorts
     /// Node ports are also open on the host's addresses in these ranges.
     public var nodePortRanges: [IPNetwork] = []
     /// Those addresses, as the proxy last found them.

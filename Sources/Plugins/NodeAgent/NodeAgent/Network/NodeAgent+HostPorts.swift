@@ -3,6 +3,7 @@ import Basics
 import HostState
 import Objects
 import PodRuntime
+import Resources
 import Views
 
 extension NodeAgent {
@@ -27,7 +28,7 @@ extension NodeAgent {
     func portAnnotations() -> [String: String] {
         HostPort.annotations(
             served: configuration.servedPorts, listening: HostPort.listening(),
-            at: IPAddress(runtime.host.address)
+            at: IPAddress(runtime.host.address), nodePorts: configuration.settings.nodePorts
         ).merging(configuration.annotations()) { ports, _ in ports }
     }
 }

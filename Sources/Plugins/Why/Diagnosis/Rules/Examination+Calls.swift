@@ -85,7 +85,8 @@ extension Examination {
             finding.call = FailingCall(
                 caller: pod.id, target: lacking, port: nil, obstacle: .missingService)
             // The resolver may have added one of these to what the program asked for.
-            let endings: [String] = [".\(home).svc.cluster.local", ".svc.cluster.local", ""]
+            let zone = String(name.firstRange(of: ".svc.").map { name[$0.lowerBound...] } ?? ".svc")
+            let endings: [String] = [".\(home)" + zone, zone, ""]
             finding.clues = Set(
                 endings.filter { name.hasSuffix($0) }.map { String(name.dropLast($0.count)) })
         }
