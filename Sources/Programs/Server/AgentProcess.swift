@@ -233,6 +233,7 @@ package struct AgentProcess {
                 clusterID: try runtimeID,
                 podRange: podRange, node: network, clusterRange: clusterRange,
                 cache: joined == nil && settings.kind == .containerd ? await imageCache() : nil,
+                logLimits: try NodeSettings(arguments: kubernetes.kubeletArguments).containerLogs,
                 group: group, log: log)
         }
         let beside: String = Files.folder(of: try executablePath()) + "/martlet-shim"

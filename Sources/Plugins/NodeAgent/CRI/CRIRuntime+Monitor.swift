@@ -135,7 +135,7 @@ extension CRIRuntime {
         state.value.containers.values.contains {
             guard $0.state == .running else { return false }
             let path: String = logPath(sandbox: $0.sandbox, container: $0.name, attempt: $0.attempt)
-            return RuntimeLog.isDue(path)
+            return RuntimeLog.isDue(path, logLimits)
         }
     }
 
@@ -148,7 +148,8 @@ extension CRIRuntime {
         let rotated: [RuntimeContainer]? = try? await host.blocking {
             running.filter {
                 RuntimeLog.rotate(
-                    self.logPath(sandbox: $0.sandbox, container: $0.name, attempt: $0.attempt))
+                    self.logPath(sandbox: $0.sandbox, container: $0.name, attempt: $0.attempt),
+                    self.logLimits)
             }
         }
         for container in rotated ?? [] { try? await client.reopenLog(container.id) }

@@ -8,7 +8,7 @@ package import NIOCore
 import NIOPosix
 public import PluginParameters
 public import PodRuntime
-import Resources
+package import Resources
 
 /// Runs containers from images through CRI v1.
 ///
@@ -62,6 +62,7 @@ public final class CRIRuntime: ContainerRuntime {
     let relistIntervals = Histogram(Histogram.doubling(from: 0.005, count: 14))
     let execs: ExecReaper = ExecReaper()
     let mapping: CRIMapping
+    let logLimits: LogLimits
     let state: Watched<State>
     let log: Logger
     let network: PodNetwork
@@ -82,8 +83,10 @@ public final class CRIRuntime: ContainerRuntime {
     package init(
         _ backend: Backend, directory: String, nodeName: String, clusterID: String,
         podRange: IPNetwork?, node: NodeNetwork = NodeNetwork(), clusterRange: IPNetwork? = nil,
-        cache: CachedPulls? = nil, group: any EventLoopGroup, log: Logger
+        cache: CachedPulls? = nil, logLimits: LogLimits = LogLimits(), group: any EventLoopGroup,
+        log: Logger
     ) async throws {
+        self.logLimits = logLimits
         try Files.makeDirectories(directory)
         let network = try PodNetwork(
             clusterID: clusterID, nodeName: nodeName, range: podRange, isIsolated: true, node: node)
