@@ -132,7 +132,7 @@ struct UpstreamExportTests {
     }
 
     @Test(arguments: 0..<20 as Range<UInt64>)
-    func `Services keep their bytes, and the flag covers their node ports`(seed: UInt64) throws {
+    func `Services keep their bytes, and the range covers their node ports`(seed: UInt64) throws {
         var random = SeededRandom(seed: seed)
         var export = UpstreamExport()
         let ports: [Int] = (0..<3).map { _ in 29_500 + random.below(3_800) }
@@ -143,9 +143,6 @@ struct UpstreamExportTests {
             #expect(exported == Bytes(text.utf8))
         }
         let (low, high) = (ports.reduce(30_000, min), ports.reduce(32_767, max))
-        let isUsual = low == 30_000 && high == 32_767
-        #expect(
-            export.findings.nodePortFlag
-                == (isUsual ? nil : "--service-node-port-range=\(low)-\(high)"))
+        #expect(export.findings.nodePorts(covering: 30_000...32_767) == low...high)
     }
 }

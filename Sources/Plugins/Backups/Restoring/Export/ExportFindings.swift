@@ -13,11 +13,10 @@ import VolumeCopies
 /// What an export has met that its user must know, or must act on.
 package struct ExportFindings {
     private static let namesMax: Int = 5
-    private static let usualNodePorts: ClosedRange<Int64> = 30000...32767
 
     /// The number of objects in the snapshot.
     package internal(set) var count: Int = 0
-    private var nodePorts: ClosedRange<Int64> = Self.usualNodePorts
+    private var usedNodePorts: Set<Int> = []
     private var leftOut: [String] = []
     private var grantees: Set<String> = []
     private var copies: [String] = []
@@ -44,7 +43,7 @@ package struct ExportFindings {
         case .service:
             let spec: CoreV1.ServiceSpec = CoreV1.Service(object).spec
             for port in spec.ports.map(\.nodePort) + [spec.healthCheckNodePort] where port > 0 {
-                nodePorts = min(port, nodePorts.lowerBound)...max(port, nodePorts.upperBound)
+                usedNodePorts.insert(Int(clamping: port))
             }
             if spec.type == "LoadBalancer" { addOns.insert("a load balancer") }
         case .namespace where object.label(PartRestore.cutOffLabel) != nil:
@@ -58,10 +57,10 @@ package struct ExportFindings {
         }
     }
 
-    /// The flag that kube-apiserver needs if a node port is outside its default range.
-    package var nodePortFlag: String? {
-        guard nodePorts != Self.usualNodePorts else { return nil }
-        return "--service-node-port-range=\(nodePorts.lowerBound)-\(nodePorts.upperBound)"
+    /// The range, widened for Services that have their ports from an earlier one. kube-apiserver
+    /// would report those for ever.
+    package func nodePorts(covering range: ClosedRange<Int>) -> ClosedRange<Int> {
+        usedNodePorts.reduce(range) { min($0.lowerBound, $1)...max($0.upperBound, $1) }
     }
 
     /// Lines for the user, each of which begins with `left out:` or `note:`.

@@ -9,7 +9,6 @@ import Keyspace
 import Kinds
 import Migration
 import Objects
-import PluginParameters
 import Tokens
 
 /// Makes a snapshot for kube-apiserver's etcd out of one of a cluster's store. All calls block.
@@ -98,18 +97,25 @@ package struct KubernetesExport {
     }
 
     private func settings(_ findings: ExportFindings) -> [String] {
-        let flags: [String?] = [
-            "--service-cluster-ip-range=\(network.serviceCIDR)",
-            "--service-account-issuer=\(TokenClaims.issuer)", findings.nodePortFlag,
-        ]
+        let issuers: [String] = TokenTrust(issuers: network.issuers).issuers
+        var flags: [String] = ["--service-cluster-ip-range=\(network.serviceCIDR)"]
+        flags += issuers.indices.filter { !issuers[..<$0].contains(issuers[$0]) }.map {
+            "--service-account-issuer=\(issuers[$0])"
+        }
+        let ports: ClosedRange<Int> = findings.nodePorts(covering: network.nodePortRange)
+        if ports != ServiceDefaults.nodePorts {
+            flags.append("--service-node-port-range=\(ports.lowerBound)-\(ports.upperBound)")
+        }
         let pods: String = network.clusterRanges.map(\.description).joined(separator: ",")
+        let ring: String = "service-account-keys.pem"
+        let keys: String =
+            Files.exists("\(directory.pkiPath)/\(ring)") ? ring : "service-account.key"
         var lines: [String] = [
-            "note: kube-apiserver needs \(flags.compactMap { $0 }.joined(separator: " "))",
-            "note: the pods' range is \(pods), and the cluster's domain is"
-                + " \(NetworkConstants.clusterDomain)",
-            "note: kubeconfigs and ServiceAccount tokens go on working if you copy api-ca.crt,"
-                + " api-ca.key and service-account.key from \(directory.pkiPath) to kubeadm's"
-                + " ca.crt, ca.key and sa.key",
+            "note: kube-apiserver needs \(flags.joined(separator: " "))",
+            "note: the pods' range is \(pods), and the cluster's domain is \(network.domain)",
+            "note: kubeconfigs and ServiceAccount tokens go on working if the new control plane"
+                + " takes its CA from api-ca.crt and api-ca.key, and its signing keys from \(keys),"
+                + " all in \(directory.pkiPath)",
         ]
         if secrets != nil {
             lines.append(
