@@ -112,6 +112,7 @@ let cModules: [Target] = [
     system("CNGHTTP2", "libnghttp2", apt: "libnghttp2-dev"),
     system("CYAML", "yaml-0.1", apt: "libyaml-dev"),
     system("CSodium", "libsodium", apt: "libsodium-dev"),
+    system("CSQLite", "sqlite3", apt: "libsqlite3-dev"),
     system("CLDNS", "ldns", apt: "libldns-dev"),
     // Replaces the C library's allocator: docs/internals/decisions/0010-allocator.md.
     system("CJemalloc", "jemalloc", apt: "libjemalloc-dev"),
@@ -422,7 +423,8 @@ let modules: [Target] = [
     // Brings back a claim, a namespace or a cluster.
     module(
         "Plugins/Backups/Restoring",
-        "Addresses Destinations EtcdAPI History Migration Scheduler Logging NIOCore NIOPosix"),
+        "Addresses CSQLite Destinations EtcdAPI History Migration Scheduler Logging NIOCore "
+            + "NIOPosix"),
     // Keeps hosts in step with the cluster's settings.
     module("Hosts/Configuration/SettingsSync", "Destinations Joining Logging"),
     // Shows what the files of a store hold: `martlet dump`.
@@ -557,7 +559,7 @@ let unitTests: [Target] = [
     tests("Streams", "PKI Streams NIOCore NIOPosix"),
     tests("TimeZones", "TimeZones"),
     tests("Watchdog", "Stalls"),
-    tests("WebTokens", "WebTokens"),
+    tests("WebTokens", "WebTokens Crypto CryptoExtras"),
     tests("WriteAheadLog", "WriteAheadLog"),
 ]
 

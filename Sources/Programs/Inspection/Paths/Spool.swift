@@ -16,7 +16,7 @@ package enum Spool {
     package static func makeFolder() throws -> String { try TemporaryFolder.make(in: base) }
 
     /// As `makeFolder`, but a signal removes the folder and ends the process.
-    static func makeGuardedFolder() throws -> String {
+    package static func makeGuardedFolder() throws -> String {
         let folder: String = try makeFolder()
         StopSignals.whenRaised {
             // The command may still be adding files.
