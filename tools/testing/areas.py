@@ -62,6 +62,7 @@ AREAS: dict[str, Area] = {
     "backups": Area(
         "test_backup",
         "Plugins/Backups/ Storage/Backup/ Plugins/NodeAgent/Volumes/ Support/CSodium/ "
+        "Support/CSQLite/ "
         "Kubernetes/Model/Migration/ Plugins/Undo/Rewinding/Parts/ "
         "Programs/CLI/Commands/Backup Programs/CLI/Commands/Volume"),
     "hosts": Area(

@@ -116,9 +116,9 @@ class MoveFromKubernetes(unittest.TestCase):
             self.assertNotIn(base64.b64encode(b"hunter2"), file.read(32 << 20))
 
     def test_encrypted_objects_need_the_right_key(self):
-        _, done = self.take("--kubernetes")
-        self.assertIn("left out: 1 secrets (default/key): encrypted", done.out)
-        self.assertEqual(done.code, 3)
+        cluster, done = self.take("--kubernetes")
+        self.assertRegex(done.err, "nothing is imported: .* is encrypted; give --encryption-prov")
+        self.assertEqual((done.code, os.listdir(cluster.scratch)), (1, []))
         cluster, done = self.take(
             "--kubernetes", f"--encryption-provider-config={self.folder}/wrong")
         self.assertNotEqual(done.code, 0)

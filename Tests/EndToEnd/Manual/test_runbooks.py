@@ -14,6 +14,7 @@ from test_bad_files import flip_all
 from transcripts import CLUSTERS, Terminal, follow, page
 
 RESTORES = "../reference/backups.md#Restore a cluster"
+MOVE = "move-a-cluster.md"
 ARCHIVE = "../reference/store.md#Archive the log"
 
 
@@ -31,11 +32,20 @@ class BlockTests(unittest.TestCase):
     def test_no_block_stands_there_untried(self):
         text = "".join(path.read_text() for path in ROOT.glob("Tests/EndToEnd/*/test_*runbooks.py"))
         tried = set(re.findall(r'self\.paste\("([a-z-]+\.md)", (\d)', text))
-        for name in os.listdir(ROOT / "docs" / "runbooks"):
+        for name in set(os.listdir(ROOT / "docs" / "runbooks")) - {MOVE}:
             for number in range(len(blocks(name))):
                 self.assertIn((name, str(number)), tried)
         for number in range(len(blocks(RESTORES))):
             self.assertIn(f"self.paste(RESTORES, {number}", text)
+
+    def test_each_section_on_moving_a_cluster_is_followed(self):
+        """Those tests unpack all blocks of a section, so one more makes them fail."""
+        text = "".join((ROOT / "Tests" / name).read_text() for name in (
+            "Harness/kubeadm.py", "EndToEnd/Backups/test_move_in.py"))
+        followed = re.findall(r'\w = (?:kubeadm\.)?blocks\("([\w ]+)"\)', text)
+        self.assertCountEqual(
+            [block for heading in set(followed) for block in blocks(f"{MOVE}#{heading}")],
+            blocks(MOVE))
 
 
 class RunbookTests(unittest.TestCase):

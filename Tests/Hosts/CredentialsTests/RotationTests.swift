@@ -28,6 +28,22 @@ struct RotationTests {
         #expect(Successor.extend(third.certificatePEM, by: successors) == third.certificatePEM)
     }
 
+    @Test func aFurtherAuthorityIsTrustedUntilTheOldOneIsRetired() throws {
+        let folder = TemporaryDirectory()
+        defer { folder.remove() }
+        let directory = DataDirectory(folder.path)
+        _ = try ClusterPKI(directory, now: .now())
+        var state = try Authorities.installed(in: directory)
+        let (old, clients) = (state.apiTrust, try authority().certificatePEM)
+        state.files["api-ca.crt"] = old + clients
+        state = try state.next(now: .now())
+        let new = String(state.apiTrust.trimmingPrefix(old + clients))
+        #expect(Successor.extend(old, by: state.successors) == old + new)
+        state = try state.next(now: .now())
+        #expect(state.apiTrust == new + old + clients)
+        #expect(try state.next(now: .now()).apiTrust == new)
+    }
+
     @Test func aStepThatWasHalfWrittenIsCompleted() throws {
         let folder = TemporaryDirectory()
         defer { folder.remove() }

@@ -17,6 +17,12 @@ package enum OldClusterParts {
         "Lease": ["kube-system/kube-scheduler", "kube-system/kube-controller-manager"],
     ]
 
+    /// Only controllers that stay behind would remove these.
+    private static let orphanedFinalizers: Set<String> = [
+        "kubernetes.io/pv-controller", "service.kubernetes.io/load-balancer-cleanup",
+        "svccontroller.k3s.cattle.io/daemonset",
+    ]
+
     /// Why a whole kind is left out; nil if it is not.
     package static func reason(for kind: ResourceKind) -> String? {
         switch kind {
@@ -44,15 +50,33 @@ package enum OldClusterParts {
         return object.controllerOwner == nil ? nil : "their controllers create them again"
     }
 
-    /// Takes the old cluster's nodes and keys out of an object that is kept.
-    static func detach(_ object: inout Object) {
+    /// Takes the finalizers of the old control plane off an object of any kind. Returns whether it
+    /// was waiting only for those to be deleted.
+    static func release(_ json: inout JSON) -> Bool {
+        let isOfK3s: Bool = ["helm.cattle.io/", "k3s.cattle.io/"].contains {
+            json["apiVersion"]?.stringValue?.hasPrefix($0) == true
+        }
+        let all: [JSON] = json.path("metadata", "finalizers")?.elements ?? []
+        let rest: [JSON] = all.filter {
+            let name: String = $0.stringValue ?? ""
+            return !orphanedFinalizers.contains(name)
+                && !(isOfK3s && name.hasPrefix("wrangler.cattle.io/"))
+        }
+        guard rest.count < all.count else { return false }
+        json.set(rest.isEmpty ? nil : .array(rest), at: "metadata", "finalizers")
+        return rest.isEmpty && json.path("metadata", "deletionTimestamp") != nil
+    }
+
+    /// Takes the old cluster's nodes out of an object that is kept, and its tokens unless they
+    /// stay valid.
+    static func detach(_ object: inout Object, keepsTokens: Bool) {
         if isOnOldNode(object) {
             object.spec["nodeName"] = nil
             object.spec["ephemeralContainers"] = nil
             let quality: JSON? = object.json.path("status", "qosClass")
             object.json["status"] = ["phase": "Pending"]
             object.json.set(quality, at: "status", "qosClass")
-        } else if object.kind == .secret,
+        } else if object.kind == .secret, !keepsTokens,
             object.json["type"] == "kubernetes.io/service-account-token"
         {
             object.json["data"] = nil

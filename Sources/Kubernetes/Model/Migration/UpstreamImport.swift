@@ -3,6 +3,7 @@ import Documents
 import Kinds
 import Objects
 import Store
+import Views
 
 /// Turns the keys of kube-apiserver's etcd into stored objects, and notes what it leaves out.
 ///
@@ -17,25 +18,42 @@ public struct UpstreamImport {
         public fileprivate(set) var names: [String] = []
     }
 
-    /// The keys of CustomResourceDefinitions start with this. They must come first.
-    public static let definitionPrefix: Bytes = ResourceKind.customResourceDefinition.prefix().start
+    /// The keys under these must come first, in this order: they decide about the others.
+    package static let firstPrefixes: [Bytes] = [
+        ResourceKind.customResourceDefinition, .node, .serviceCIDR, .service, .daemonSet,
+        .deployment, .replicaSet,
+    ].map { $0.prefix().start }
     private static let namesMax: Int = 5
+    private static let allocations: [Bytes] = ["serviceips", "secondaryserviceips"].map {
+        Bytes("/registry/ranges/\($0)".utf8)
+    }
+
+    /// Those whose objects are left out. The others go on running as workloads.
+    package var replacedParts: Set<ReplacedPart> = Set(ReplacedPart.allCases)
+    /// Whether the new cluster has the old one's signing key.
+    package var keepsTokens: Bool = false
+    /// How to give the keys of encrypted objects.
+    package var keysAdvice: String = "give --encryption-provider-config"
 
     private let keys: UpstreamKeys?
     /// `group/plural` of the definitions that are kept.
     private var customPaths: Set<String> = []
     private var omitted: [[String]: Omission] = [:]
+    /// The UIDs of the replaced parts' objects. A ReplicaSet would start pods without its owner.
+    private var replacedOwners: Set<String> = []
     /// The number of objects that are kept, by resource.
     public private(set) var kept: [String: Int] = [:]
-    /// The number of objects that are left out because they cannot be decrypted or decoded.
+    /// The number of objects that are left out because they cannot be decoded.
     public private(set) var unreadableCount: Int = 0
-    /// The old cluster's IPv4 range of Services, if the keys have shown it.
-    public private(set) var serviceRange: IPNetwork?
+    package private(set) var old: OldCluster = OldCluster()
+    package private(set) var findings: ImportFindings = ImportFindings()
+    /// The workloads that are left out, as `NAMESPACE/NAME`.
+    package private(set) var replaced: [ReplacedPart: [String]] = [:]
     public private(set) var hadEncryptedSecrets: Bool = false
     /// Fields that Martlet's schemas lack, with their resource. Only JSON shows them.
     public private(set) var droppedFields: Set<String> = []
 
-    /// Without `keys`, encrypted objects are left out.
+    /// Without `keys`, an encrypted object is an error.
     public init(keys: UpstreamKeys?) { self.keys = keys }
 
     /// By resource and reason.
@@ -44,7 +62,7 @@ public struct UpstreamImport {
     }
 
     /// The value to store under the same key; nil if the key is left out.
-    /// Throws if the given keys cannot decrypt it.
+    /// Throws if it cannot be decrypted.
     public mutating func convert(key: Bytes, value: Bytes) throws(MigrationError) -> Bytes? {
         let parts: [Substring] = key.readable.split(separator: "/")
         guard key.hasPrefix(Bytes("/registry/".utf8)), parts.count > 2 else {
@@ -58,24 +76,28 @@ public struct UpstreamImport {
         let name: String =
             place.map { $0.namespace.isEmpty ? $0.name : "\($0.namespace)/\($0.name)" }
             ?? parts.dropFirst(depth + 1).joined(separator: "/")
-        if key == Bytes("/registry/ranges/serviceips".utf8) { noteRange(in: value) }
+        if Self.allocations.contains(key) { old.observe(allocation: value) }
         guard place != nil || customPaths.contains(path) else {
             let isInternal: Bool = ["ranges", "masterleases", "peerserverleases"].contains(path)
             return omit(
                 resource, name,
                 isInternal ? "kube-apiserver's own records" : "no such resource is defined")
         }
-        if let reason = place.flatMap({ OldClusterParts.reason(for: $0.kind) }) {
+        if place?.kind != .node,
+            let reason = place.flatMap({ OldClusterParts.reason(for: $0.kind) })
+        {
             return omit(resource, name, reason)
         }
         var plain: Bytes = value
         if let provider: String = UpstreamValue.provider(of: value) {
             if place?.kind == .secret { hadEncryptedSecrets = true }
             guard UpstreamKeys.providers.contains(provider) else {
-                return fail(resource, name, "encrypted by \(provider), which cannot be read")
+                throw MigrationError(
+                    "\(key.readable) is encrypted by \(provider), which cannot be read; have the old"
+                        + " cluster store it with another provider first")
             }
             guard let keys else {
-                return fail(resource, name, "encrypted; give --encryption-provider-config")
+                throw MigrationError("\(key.readable) is encrypted; \(keysAdvice)")
             }
             guard let opened = keys.open(value, at: key) else {
                 throw MigrationError(
@@ -88,7 +110,11 @@ public struct UpstreamImport {
             return fail(resource, name, error.description)
         }
         do throws(MigrationError) {
-            if let place { json = try adopt(json, as: place.kind, at: key) }
+            if OldClusterParts.release(&json) { throw MigrationError("they were being deleted") }
+            if let place {
+                guard let adopted = try adopt(json, as: place.kind, at: key) else { return nil }
+                json = adopted
+            }
             guard json["metadata"]?.objectValue != nil else { throw MigrationError("no metadata") }
             json.set(nil, at: "metadata", "selfLink")
             kept[resource, default: 0] += 1
@@ -98,9 +124,10 @@ public struct UpstreamImport {
         }
     }
 
-    /// An object of a built-in kind as Martlet stores it. Throws the reason to leave it out.
+    /// An object of a built-in kind as Martlet stores it. Throws the reason to leave it out, and
+    /// returns nil for one of a replaced part.
     private mutating func adopt(_ stored: JSON, as kind: ResourceKind, at key: Bytes)
-        throws(MigrationError) -> JSON
+        throws(MigrationError) -> JSON?
     {
         var json: JSON = stored
         if json["apiVersion"]?.stringValue == BetaDefinition.apiVersion {
@@ -115,7 +142,7 @@ public struct UpstreamImport {
         do {
             let conformed = try RequestBody.conform(json, expected: served)
             json = conformed.json
-            for warning in conformed.warnings where droppedFields.count < 100 {
+            for warning in conformed.warnings where droppedFields.count < 100 && kind != .node {
                 droppedFields.insert("\(kind.qualifiedPlural): \(warning)")
             }
         } catch {
@@ -125,11 +152,17 @@ public struct UpstreamImport {
         kind.rules.defaults(&json)
         var object = Object(kind: kind, json: json)
         guard object.key == key else { throw MigrationError("the name differs from the key") }
-        if kind == .serviceCIDR, object.name == "kubernetes" {
-            noteRange(in: object.spec["cidrs"]?.bytes() ?? [])
+        old.observe(object)
+        let part = ReplacedPart(object)
+        if isReplaced(object, as: part) { return nil }
+        if part == nil,
+            let reason = OldClusterParts.reason(for: kind) ?? OldClusterParts.reason(for: object)
+        {
+            throw MigrationError(reason)
         }
-        if let reason = OldClusterParts.reason(for: object) { throw MigrationError(reason) }
-        OldClusterParts.detach(&object)
+        OldClusterParts.detach(&object, keepsTokens: keepsTokens)
+        if replacedParts.contains(.localStorage) { adoptStorage(&object) }
+        findings.observe(kept: object)
         if kind == .customResourceDefinition, let group = object.spec["group"]?.stringValue,
             let plural = object.spec.path("names", "plural")?.stringValue
         {
@@ -138,12 +171,29 @@ public struct UpstreamImport {
         return object.json
     }
 
-    /// The range is text in the allocator's record, whether that is protobuf or JSON.
-    private mutating func noteRange(in value: Bytes) {
-        let words = value.split { !(UInt8(ascii: ".")...UInt8(ascii: "9")).contains($0) }
-        let texts: [String] = words.map { String(decoding: $0, as: UTF8.self) }
-        let ranges: [IPNetwork] = texts.filter { $0.contains(".") }.compactMap { IPNetwork($0) }
-        serviceRange = ranges.first ?? serviceRange
+    /// Whether the object belongs to a replaced part, itself or through an owner.
+    private mutating func isReplaced(_ object: Object, as part: ReplacedPart?) -> Bool {
+        if let part, replacedParts.contains(part) {
+            if object.kind == .deployment || object.kind == .daemonSet {
+                replaced[part, default: []].append("\(object.namespace)/\(object.name)")
+            }
+        } else if object.controllerOwner.map({ replacedOwners.contains($0.uid) }) != true {
+            return false
+        }
+        if !object.uid.isEmpty { replacedOwners.insert(object.uid) }
+        return true
+    }
+
+    private mutating func adoptStorage(_ object: inout Object) {
+        if object.kind == .storageClass, LocalPathAdoption.adopt(class: &object) {
+            droppedFields.insert("the StorageClass \(object.name): its parameters")
+        }
+        guard object.kind == .persistentVolume,
+            let node = LocalPathAdoption.adopt(volume: &object, nodes: old.nodesByHostName)
+        else { return }
+        let claim: CoreV1.ObjectReference = CoreV1.PersistentVolume(object).spec.claimRef
+        findings.adopted[node, default: []].append(
+            claim.exists ? "\(claim.namespace)/\(claim.name)" : object.name)
     }
 
     private mutating func fail(_ resource: String, _ name: String, _ reason: String) -> Bytes? {

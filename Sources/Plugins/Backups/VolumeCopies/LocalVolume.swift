@@ -22,6 +22,8 @@ package struct LocalVolume {
     package let origins: [VolumePlace]
     /// Whether a restore or an undo has bound it. The provisioner names a volume after its claim.
     package let isRestored: Bool
+    /// Whether another provisioner has made it. Its node has a link to it under the volume's name.
+    private let isAdopted: Bool
 
     package init?(_ json: JSON) {
         let volume = CoreV1.PersistentVolume(json)
@@ -33,6 +35,7 @@ package struct LocalVolume {
         self.name = name
         self.node = node
         path = volume.spec.local.path
+        isAdopted = annotations["martlet.io/adopted"] != nil
         let holder = volume.spec.claimRef
         let parts: [String] = [holder.namespace, holder.name].compactMap(\.ifPresent)
         claim = parts.isEmpty ? name : parts.joined(separator: "/")
@@ -53,7 +56,7 @@ package struct LocalVolume {
 
     /// Where the node looks for its directory, in this order.
     package var places: [VolumePlace] {
-        let parts: [Substring] = path.pathParts.suffix(2)
+        let parts: [Substring] = isAdopted ? ["storage", name[...]] : path.pathParts.suffix(2)
         let other: [String] = parts.count == 2 && parts[0] == "storage" ? [String(parts[1])] : []
         return ([name] + other).map { VolumePlace(node: node, name: $0) }
     }

@@ -175,11 +175,15 @@ package struct LocalStorage: Sendable {
     /// The real paths of the provisioned directories that this node's pods use. Blocking.
     func linkedDirectories() throws -> Set<String> {
         var found: Set<String> = []
+        let adopted = Set(
+            try Files.entriesIfPresent(directory).compactMap {
+                Files.resolved("\(directory)/\($0)")
+            })
         for uid in try Files.directories(in: host.directory + "/pods") {
             let links: String = host.pod(uid).volumes
             for name in try Files.entriesIfPresent(links) {
                 guard let target: String = Files.linkTarget("\(links)/\(name)"),
-                    Files.folder(of: target) == directory
+                    Files.folder(of: target) == directory || adopted.contains(target)
                 else { continue }
                 found.insert(try Files.resolvedIfPresent(target) ?? target)
             }
@@ -195,8 +199,10 @@ package struct LocalStorage: Sendable {
         else {
             return spec.local.exists ? spec.local.path : spec.hostPath.path
         }
-        if try !Files.isPresent(path), try !StagedVolumes(storage: directory).adopt(path) {
-            _ = try folder.trash.restore(path)
+        if try !Files.isPresent(path), try !StagedVolumes(storage: directory).adopt(path),
+            try !folder.trash.restore(path)
+        {
+            try folder.link(volume, at: path)
         }
         return path
     }

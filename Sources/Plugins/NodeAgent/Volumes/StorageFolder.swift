@@ -1,4 +1,5 @@
 import Basics
+import Glibc
 import Host
 import Objects
 import Views
@@ -16,6 +17,7 @@ struct StorageFolder: Sendable {
     /// `storage/NAME` therefore means `NAME` in this folder. If the path itself still exists
     /// elsewhere, it belongs to another data directory, and is not this node's to use.
     func directory(of volume: Object) throws(FileError) -> String? {
+        if Self.isAdopted(volume) { return entry(volume.name) }
         let stored: String = CoreV1.PersistentVolume(volume).spec.local.path
         let parts: [Substring] = stored.pathParts
         let own: String? =
@@ -26,6 +28,21 @@ struct StorageFolder: Sendable {
             return named
         }
         return own
+    }
+
+    /// Gives a volume that another provisioner has made its entry in this folder: a link to where
+    /// its data lies. Deleting the volume removes only the link. Blocking.
+    func link(_ volume: Object, at entry: String) throws(FileError) {
+        let data: String = CoreV1.PersistentVolume(volume).spec.local.path
+        guard Self.isAdopted(volume), data.hasPrefix("/"), Files.isDirectory(data) else { return }
+        try Files.makeDirectories(path)
+        do { try Files.symbolicLink(entry, to: data) } catch {
+            guard error.code == EEXIST else { throw error }
+        }
+    }
+
+    private static func isAdopted(_ volume: Object) -> Bool {
+        volume.annotation("martlet.io/adopted") != nil
     }
 
     /// Whether the path names a volume's directory in this folder.

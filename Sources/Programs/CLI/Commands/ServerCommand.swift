@@ -43,6 +43,9 @@ struct ServerCommand: HostCommand {
         if configuration.facts.runsJoinedHost {
             if let stray = otherWords.first { throw ValidationError("Unknown option '\(stray)'") }
             return try await reportingErrors {
+                if let request: RestoreRequest = host.options.restore, request.isDryRun == true {
+                    return try Self.rehearse(request, host.options)
+                }
                 try await Launcher(host, report: HostEventPrinter(host.directory).show).run()
             }
         }

@@ -77,8 +77,6 @@ extension UpstreamImport {
             (protobuf("v1", "ConfigMap", []).dropLast(3), "damaged protobuf"),
             (value("ConfigMap", "b"), "the name differs from the key"),
             (value("ConfigMap", "a", version: "v0"), "stored as v0, which Martlet does not serve"),
-            (Bytes("k8s:enc:kms:v2:a:b".utf8), "encrypted by kms, which cannot be read"),
-            (Bytes("k8s:enc:aesgcm:v1:a:b".utf8), "encrypted; give --encryption-provider-config"),
         ]
         for (bytes, reason) in cases {
             var importer = UpstreamImport(keys: nil)
@@ -96,7 +94,7 @@ extension UpstreamImport {
         }
         let range = Bytes(#"{"range":"10.96.0.0/12","data":"AA=="}"#.utf8)
         #expect(try importer.stored("ranges/serviceips", range) == nil)
-        #expect(importer.serviceRange?.description == "10.96.0.0/12")
+        #expect(importer.old.serviceRanges.map(\.description) == ["10.96.0.0/12"])
         for namespace in ["default", "shop"] {
             let service = value("Service", "kubernetes", in: namespace)
             let json = try importer.stored("services/specs/\(namespace)/kubernetes", service)
@@ -187,6 +185,16 @@ extension UpstreamImport {
     }
 
     // MARK: Encryption
+
+    @Test func whatCannotBeDecryptedStopsTheImport() {
+        for (provider, cause) in [("kms", "by kms, which cannot"), ("aesgcm", "encrypted; give")] {
+            var importer = UpstreamImport(keys: nil)
+            let error = #expect(throws: MigrationError.self) {
+                try importer.stored("secrets/shop/a", Bytes("k8s:enc:\(provider):v1:a:b".utf8))
+            }
+            #expect(error?.description.contains(cause) == true)
+        }
+    }
 
     private let secret = Bytes(repeating: 7, count: 32)
 

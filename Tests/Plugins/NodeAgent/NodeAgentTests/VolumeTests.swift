@@ -61,6 +61,30 @@ import Volumes
         }
     }
 
+    @Test func `An adopted volume is linked where it lies, and never replaced by an empty one`()
+        async throws
+    {
+        let data = node.directory + "/old/storage/pvc_default_old"
+        await bind("old", ["local": ["path": .string(data)]])
+        try await node.host.access.edit(.persistentVolume, name: "old") {
+            $0.metadata["annotations"] = [
+                "pv.kubernetes.io/provisioned-by": "martlet.io/local-path",
+                "volume.kubernetes.io/selected-node": "node-1", "martlet.io/volume-use": "used",
+                "martlet.io/adopted": "true",
+            ]
+        }
+        let storage = LocalStorage(
+            access: node.host.access, host: node.host.runtime, nodeName: "node-1")
+        let (pod, link) = (CoreFixture.pod("p", claims: ["old"]), storage.directory + "/old")
+        await #expect(throws: RuntimeError.self) {
+            try await storage.resolve(pod, kubeletRoot: "/k")
+        }
+        #expect(try !Files.isPresent(link))
+        try Files.makeDirectories(data)
+        #expect(try await storage.resolve(pod, kubeletRoot: "/k").claims["old"]?.path == link)
+        #expect(Files.linkTarget(link) == data)
+    }
+
     @Test func `A volume's node affinity must match a Node that could be read`() async throws {
         let zone: JSON = ["key": "zone", "operator": "In", "values": ["a"]]
         let affinity: JSON = ["required": ["nodeSelectorTerms": [["matchExpressions": [zone]]]]]

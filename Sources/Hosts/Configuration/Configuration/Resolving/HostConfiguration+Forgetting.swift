@@ -35,7 +35,7 @@ extension HostConfiguration {
     /// Notes which stored values go, and completes the runtime's settings from the others.
     mutating func reset(_ dropped: Set<String>) throws {
         let reset: [String] = try dropped.sorted().filter { name in
-            try table[name]?.reset != nil && table[name]?.keptTexts?(stored).isEmpty == false
+            try table[name]?.reset != nil && table[name]?.keptTexts?(stored).isEmpty != true
         }
         specification.resetSettings = reset.isEmpty ? nil : reset
         // A joined host has its default from the server that it joined.

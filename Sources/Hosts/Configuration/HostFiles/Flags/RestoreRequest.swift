@@ -24,8 +24,14 @@ package struct RestoreRequest: Codable, Sendable, Equatable {
     package var isCopy: Bool = false
     /// Set if the source is the copy of a pipe, which lies in this folder.
     package var temporaryFolder: String?
+    /// The folder with the CAs and keys of a Kubernetes cluster that moves in.
+    package var oldPKIPath: String?
+    package var isDryRun: Bool?
 
     package init(source: String) { self.source = source }
+
+    /// Whether the source must be the store of a Kubernetes cluster that moves in.
+    package var asksForImport: Bool { oldPKIPath != nil || isDryRun == true }
 
     /// Call it when the restore has ended.
     package func removeCopy() {

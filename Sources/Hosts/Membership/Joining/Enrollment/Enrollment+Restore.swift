@@ -18,14 +18,19 @@ extension Enrollment {
         try check(hasReplica: true)
         try checkRoutes(takesOver: options.restore?.isCopy != true)
         var layout: ClusterLayout = layout(clusterID: .random(in: 1 ... .max))
-        layout.isRestored = true
+        try seed(&layout, from: snapshot)
+        try directory.install(try credentials.files(for: host.identity, now: .now()))
+        host.server = nil
+        return layout
+    }
+
+    /// Lays out the only replica of a new store, with the snapshot's contents.
+    func seed(_ layout: inout ClusterLayout, from snapshot: String) throws {
+        (layout.isBootstrapped, layout.isRestored) = (true, true)
         let target: String = directory.replicaPath(1)
         try Files.ensureDirectory(target, mode: 0o700)
         try ReplicaSeed.lay(
             snapshot: snapshot, into: target, layout: layout, replica: layout.replicas[0])
-        try directory.install(try credentials.files(for: host.identity, now: .now()))
-        host.server = nil
-        return layout
     }
 
     /// Throws if this server cannot take the place of the original, whose store lists these servers

@@ -37,6 +37,8 @@ package struct ClusterRestore {
     package private(set) var isStoreOnly: Bool = false
     /// Those of the cluster that was saved. A copy does not keep them.
     package private(set) var savedFlags: RememberedFlags?
+    /// Set if the source is the store of a Kubernetes cluster that moves in.
+    package private(set) var imported: ImportedSettings?
     private var notices: [Notice] = []
     /// The cluster whose place the new one takes; nil for a copy.
     private var original: StoredCluster?
@@ -143,6 +145,7 @@ package struct ClusterRestore {
         let staging = DataDirectory(scratch + "/new")
         try Files.makeDirectories(staging.path)
         try Files.syncFolder(of: scratch)
+        if host.isJoined, try moveIn(request, options, through: staging, beside: present) { return }
         var restore: Restore
         var origin: String = request.source
         var volumes = VolumeRestore(staging: staging, scratch: scratch)
@@ -220,6 +223,26 @@ package struct ClusterRestore {
         if request.temporaryFolder != nil { origin = "the piped input" }
         notices.append(.progress("restored \(origin) as revision \(prepared.header.revision)"))
         notices.append(.note(saved.startNote))
+    }
+
+    /// Returns false, having added nothing, unless the source is the store of a Kubernetes cluster.
+    private mutating func moveIn(
+        _ request: RestoreRequest, _ options: HostOptions, through staging: DataDirectory,
+        beside present: [String]
+    ) throws -> Bool {
+        // Those are the saved keys for a snapshot of Martlet's own objects.
+        if let name: String = present.first(where: ["host.json", "pki"].contains) {
+            guard request.asksForImport else { return false }
+            throw HostError("\(directory.path) is not empty: it holds \(name)")
+        }
+        guard let outcome = try KubernetesImport.run(request, options, scratch, into: staging)
+        else {
+            return false
+        }
+        (snapshot, imported) = (outcome.snapshot, outcome.settings)
+        notices += outcome.report.map { .progress($0) }
+        try install(staging, beside: present)
+        return true
     }
 
     /// - Parameter own: the name of this host's node; nil for a local cluster.

@@ -24,9 +24,9 @@ struct StoreImport: ParsableCommand {
             users, roles and history are preserved; the cluster id is new. The data directory must \
             be absent or empty. Start the cluster with `martlet up --data-dir`.
 
-            With --kubernetes, the current objects that kube-apiserver stored are converted for \
-            Martlet's API server instead, and what is left out is listed. It exits with 3 if \
-            some cannot be decrypted or decoded.
+            With --kubernetes, the objects of kube-apiserver are converted for a local cluster \
+            instead, and FILE may be k3s's. It lists what is left out, and exits with 3 if some \
+            cannot be decoded.
             """)
 
     @Argument(help: "etcd snapshot file; - for standard input.", completion: .file()) var file:
@@ -67,10 +67,10 @@ struct StoreImport: ParsableCommand {
         work.encryptionConfiguration = encryptionProviderConfig
         work.checksHash = !skipHashCheck
         work.revisionBump = bumpRevision
-        let (lines, unreadable): ([String], Int) = try work.run(into: folder, replicas: replicas)
-        for line in lines { print(line) }
+        let outcome: KubernetesImport.Outcome = try work.run(into: folder, replicas: replicas)
+        for line in outcome.report { print(line) }
         print("next: \(CommandWriter.current.martlet("up", in: dataDir)) --runtime containerd")
-        try requireAllRead(unreadable)
+        try requireAllRead(outcome.unreadableCount)
     }
 
     private func importFile(_ file: String, into folder: String) throws {
