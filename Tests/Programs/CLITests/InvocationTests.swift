@@ -36,6 +36,7 @@ struct InvocationTests {
         backup-dir=d; backup-repository=/r; backup-password-file=f
         backup-repository-keep=1d; restore=f; to-time=2026-11-22T20:47:39.5Z restore=f
         backup-identity=k restore=f; without-volumes restore=f; as-copy restore=f
+        old-pki=d restore=f; dry-run restore=f
         corrupt-check-time=0s; snapshot-every=1h; snapshot-keep=2; snapshot-dir=d; archive
         store-endpoints=http://b:1; store-cacert=g ETCD; store-cert=g ETCD; store-key=g ETCD
         store-compaction-interval=0; server=b server=a; token=secret server=a; token-file=f server=a

@@ -28,6 +28,8 @@ public struct ClusterDescription: Codable, Sendable {
     public var podNetwork: PodNetworkMode = .vxlan
     public var proxyMode: String = ""
     public var disabled: [String] = []
+    /// Those of them that servers turn off too, because workloads that moved in do their jobs.
+    public var disabledOnServers: [String]?
     public var tlsNames: [String] = []
     /// The API at the address that moves between the servers, if it has one.
     public var apiAddress: ServerAddress?

@@ -74,6 +74,7 @@ struct HostSetup {
         try AuthorityInstaller.installPending(in: directory)
         let before: StoredHost = directory.load()
         try completeLocalPlan(over: before, restore)
+        restore?.imported?.apply(to: &specification.options)
         var file: HostFile = try before.file
         let runtime: RuntimeSettings = try checkRuntime(over: before, recordingIn: &file)
         // A file that has gone since the last start must not keep a server's node from running.
@@ -98,6 +99,9 @@ struct HostSetup {
             let (joined, layout) = try await enroll(shared, over: before, runtime, restore)
             (enrollment, file.member, file.network) = (joined, joined.host, joined.network)
             specification.options.isWitness = joined.host.isWitness
+            if options.role == .server, specification.resetSettings?.contains("disable") != true {
+                specification.kubernetes = specification.kubernetes.inheriting(from: joined.host)
+            }
             host = PreparedHost(specification, layout, runtime, member: joined.host)
         }
         shared.record(in: &file)
@@ -204,7 +208,13 @@ struct HostSetup {
                 notify(.note(note))
             }
         }
-        let layout: ClusterLayout = try await enrollment.run(restoring: restore?.snapshot)
+        let layout: ClusterLayout
+        if let restore, let imported: ImportedSettings = restore.imported {
+            layout = try await enrollment.found(
+                from: restore.snapshot, without: imported.leftToWorkloads.map(\.rawValue))
+        } else {
+            layout = try await enrollment.run(restoring: restore?.snapshot)
+        }
         let (host, folder) = (enrollment.host, enrollment.host.cniConfiguration)
         if host.podNetwork == .cni, !host.isWitness, (try? Files.entries(folder))?.isEmpty != false
         {

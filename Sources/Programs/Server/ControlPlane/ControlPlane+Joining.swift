@@ -24,6 +24,7 @@ extension ControlPlane {
         cluster.podNetwork = host.podNetwork
         cluster.proxyMode = network.proxyMode.rawValue
         cluster.disabled = kubernetes.disabled.map(\.rawValue).sorted()
+        cluster.disabledOnServers = host.disabled.isEmpty ? nil : host.disabled
         cluster.tlsNames = host.tlsNames
         cluster.storeEndpoints = layout.externalStore?.endpoints ?? []
         cluster.takesWitnesses = admin != nil

@@ -146,7 +146,7 @@ package struct FlagSources: Sendable {
     private func isOutdatedByCommandLine(_ key: String) -> Bool {
         let typed: Set<String> = commandLine.names
         let tokens: Set<String> = ["token", "token-file"]
-        let founding: Set<String> = ["cluster-init", "restore", "as-copy"]
+        let founding: Set<String> = ["cluster-init", "restore", "as-copy", "old-pki"]
         if !isConfigGiven, !typed.isDisjoint(with: ["cluster-init", "server"]) {
             return founding.union(tokens).union(["server", "rejoin"]).contains(key)
         }

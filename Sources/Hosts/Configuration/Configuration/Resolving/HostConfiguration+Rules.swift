@@ -90,7 +90,7 @@ extension HostConfiguration {
         try refuse(
             "--store-cert and --store-key go together", if: has("store-cert") != has("store-key"))
         try refuse("--backup-dir must name a directory", if: options.backups.folder == "")
-        try require("restore", for: "as-copy")
+        try require("restore", for: "as-copy", "old-pki", "dry-run")
         try refuse(
             "--to-time, --backup-identity and --without-volumes need --restore",
             if: !has("restore")

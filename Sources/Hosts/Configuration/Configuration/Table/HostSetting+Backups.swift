@@ -5,6 +5,7 @@ extension HostSetting {
     static let ofBackups: [HostSetting] =
         (section(.backups, schedule) + section(.restoring, restoring.map { $0.memory(.once) }))
         .map { $0.of(.servers).needs(.server) }
+        + section(.restoring, moving.map { $0.memory(.once).of(.only(.server)).needs(.server) })
 
     private static let schedule: [HostSetting] = [
         HostSetting(
@@ -45,7 +46,7 @@ extension HostSetting {
             .checked { source, _ in RestoreRequest(source: source) }.named("file"),
             "Start a new data directory from a backup, a snapshot, a folder or rclone remote that"
                 + " holds some, or a repository. A server also needs --cluster-init, and for a"
-                + " snapshot its saved keys."),
+                + " snapshot its saved keys. It also takes the store of a kubeadm or k3s cluster."),
         HostSetting(
             "to-time", .text,
             "With --restore: the state as of 10m (ago), 14:05 or 2026-11-22T20:47:39Z."),
@@ -60,5 +61,16 @@ extension HostSetting {
             "With --restore: run beside the original, with new CAs, suspended CronJobs, and none of"
                 + " its addresses, backup destinations or other hosts."
         ) { $0.options.restore?.isCopy = $1 },
+    ]
+
+    private static let moving: [HostSetting] = [
+        HostSetting(
+            "old-pki", .path.named("dir"),
+            "With --restore: keep the CAs and keys of the kubeadm or k3s cluster in this directory."
+        ) { $0.options.restore?.oldPKIPath = $1 },
+        HostSetting(
+            "dry-run", .toggle,
+            "With --restore: only list what a kubeadm or k3s cluster keeps, and what breaks."
+        ) { $0.options.restore?.isDryRun = $1 },
     ]
 }

@@ -15,7 +15,8 @@ extension HostSetting {
         ).of(.servers).needs(.controlPlane),
         HostSetting(
             "disable", \.kubernetes.disabled, .list(disabled).named("names"),
-            "Components to turn off, comma-separated: \(componentNames)."),
+            "Components to turn off, comma-separated: \(componentNames)."
+        ).forgotten { if $0.member?.identity.role == .server { $0.member?.disabled = [] } },
         HostSetting(
             "idle-tunnels", \.kubernetes.idleTunnels,
             .integer(0...Int(UInt32.max)) { " is 0 to \(UInt32.max), not \($0)" }.named("count"),

@@ -37,7 +37,8 @@ package struct HostSettings: Codable, Sendable, Equatable {
     package var chosenTokens: [ChosenToken.Digest]?
     /// Tells a cluster that was restored with `--as-copy` from its original and from other copies.
     package var copyID: String?
-    /// The components that the servers had turned off when an agent last asked.
+    /// The components that the servers had turned off when an agent last asked. On a server, those
+    /// whose jobs the workloads of a cluster that has moved in go on doing.
     package var disabled: [String] = []
     package var cniConfiguration: String = "/etc/cni/net.d"
     package var cniPlugins: String = "/opt/cni/bin"

@@ -175,7 +175,7 @@ package struct Enrollment {
                 "--pod-network \(asked): the cluster uses \(cluster.podNetwork), which a join does"
                     + " not change", remedy: .seeSettings)
         }
-        if options.role == .agent { host.disabled = cluster.disabled }
+        host.disabled = options.role == .agent ? cluster.disabled : cluster.disabledOnServers ?? []
         if host.tlsNames.isEmpty { host.tlsNames = cluster.tlsNames }
         try adoptAPIAddress(cluster)
         try checkEncryption(hasKey: cluster.encryptsSecrets)

@@ -215,6 +215,7 @@ package struct HostRegistry: Sendable {
             node.spec.taints.append(cloud)
         }
         if let id: String = host.providerID { node.spec.providerID = id }
+        try await inherit(into: &node, of: host, &options)
         _ = try await pipeline.create(.node, node.json, namespace: "", options)
         return range
     }
