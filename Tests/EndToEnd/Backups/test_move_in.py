@@ -100,11 +100,16 @@ def create(kubectl, *objects):
 
 
 def page(machine):
-    """What port 80 answers, or None."""
-    with contextlib.suppress(OSError), urllib.request.build_opener(
-            urllib.request.ProxyHandler({})).open(f"http://{machine.address}/", timeout=2) as answer:
-        return answer.read().decode()
-    return None
+    """What port 80 answers, once it does."""
+    opener = urllib.request.build_opener(urllib.request.ProxyHandler({}))
+
+    def fetch():
+        with contextlib.suppress(OSError), opener.open(
+                f"http://{machine.address}/", timeout=2) as answer:
+            return answer.read().decode()
+        return None
+
+    return wait_for("the site", fetch)
 
 
 @unittest.skipUnless(kubeadm.is_installed(), "needs upstream's programs")
@@ -208,7 +213,7 @@ class MoveIn(unittest.TestCase):
     def test_5_the_workloads_run_without_a_rollout_and_keep_their_ports(self):
         self.s1.kubectl("wait", "pod/db-0", "--for=condition=Ready", "--timeout=60s")
         for machine in self.s1, self.s2, self.a1:
-            self.assertEqual(wait_for("the site", lambda: page(machine), 60), "42 orders")
+            self.assertEqual(page(machine), "42 orders")
         self.assertEqual(
             {one["metadata"]["uid"] for one in self.s1.get("deploy,rs,statefulset")["items"]},
             {one["metadata"]["uid"] for one in self.before})
@@ -221,14 +226,15 @@ class MoveIn(unittest.TestCase):
     def test_6_the_adopted_volume_is_backed_up_and_moves(self):
         data = "--data-dir=/var/lib/martlet"
         self.s1.run("martlet", "backup", "save", "one.backup", "--with-volumes", data, timeout=90)
-        self.s1.run("martlet", "backup", "extract", "one.backup", "--claim=default/data", "--to=out")
+        self.s1.run("martlet", "backup", "extract", "one.backup", "--claim=default/data",
+                    "--to=out")
         self.assertEqual([path.read_text() for path in self.s1.home.glob("out/**/index.html")],
                          ["42 orders"])
         self.s1.run("martlet", "volume", "move", "default/data", "--to=s2", "--yes", data,
                     timeout=120)
         self.assertEqual([path.read_text() for path in self.s2.data.glob("node/storage/*/*.html")],
                          ["42 orders"])
-        self.assertEqual(wait_for("the site", lambda: page(self.s2), 60), "42 orders")
+        self.assertEqual(page(self.s2), "42 orders")
         self.assertEqual((self.directory / "index.html").read_text(), "42 orders")
 
     def test_7_the_ports_stay_until_a_server_forgets_that(self):
@@ -296,7 +302,8 @@ class MoveIn(unittest.TestCase):
                 ("compact_rev_key", 0, b""), ("gap-2", 1, None), config_map("changed", "old"),
                 config_map("gone", "old"), *rows])
             database.execute("PRAGMA wal_checkpoint(TRUNCATE)")
-            database.executemany(insert, [config_map("changed", "new"), config_map("gone", "old", 1)])
+            database.executemany(
+                insert, [config_map("changed", "new"), config_map("gone", "old", 1)])
             machine.start("server", "--cluster-init", "--restore=state 1?.db",
                           "--old-pki=server/tls", "--runtime=process").ready()
         self.assertRegex(machine.output, "breaks: this host's old labels .* a1, s1")
@@ -319,8 +326,8 @@ class MoveIn(unittest.TestCase):
         (home / "cut.zip").write_bytes((home / "whole.zip").read_bytes()[:-5000])
 
         def rehearse(name):
-            return self.s1.run("martlet", "server", "--cluster-init", "--restore", name, "--dry-run",
-                               "--old-pki", PKI, "--data-dir=other", check=False)
+            return self.s1.run("martlet", "server", "--cluster-init", "--restore", name,
+                               "--dry-run", "--old-pki", PKI, "--data-dir=other", check=False)
 
         self.assertEqual(rehearse("whole.zip").out, self.rehearsal)
         self.assertRegex(rehearse("cut.zip").err, "the file in .*cut.zip")

@@ -93,8 +93,8 @@ public struct UpstreamImport {
             if place?.kind == .secret { hadEncryptedSecrets = true }
             guard UpstreamKeys.providers.contains(provider) else {
                 throw MigrationError(
-                    "\(key.readable) is encrypted by \(provider), which cannot be read; have the old"
-                        + " cluster store it with another provider first")
+                    "\(key.readable) is encrypted by \(provider), which cannot be read; have the"
+                        + " old cluster store it with another provider first")
             }
             guard let keys else {
                 throw MigrationError("\(key.readable) is encrypted; \(keysAdvice)")

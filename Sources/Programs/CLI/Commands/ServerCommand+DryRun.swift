@@ -4,7 +4,7 @@ import Inspection
 import Restoring
 
 extension ServerCommand {
-    /// `--restore --dry-run`: converts the old cluster in a temporary folder, and prints the report.
+    /// `--restore --dry-run`: converts the old cluster in a temporary folder, and reports.
     static func rehearse(_ request: RestoreRequest, _ options: HostOptions) throws {
         defer { request.removeCopy() }
         let scratch: String = try Spool.makeGuardedFolder()

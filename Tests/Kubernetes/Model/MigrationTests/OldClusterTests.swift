@@ -119,7 +119,8 @@ extension UpstreamImport {
         var importer = UpstreamImport(keys: nil)
         try importer.add(.serviceCIDR, "kubernetes", ["spec": ["cidrs": ["10.43.0.0/16"]]])
         let ranges = (0..<Int.random(in: 1...4, using: &random)).map { _ in
-            "10.\(Int.random(in: 44...47, using: &random)).\(Int.random(in: 0...255, using: &random)).0/24"
+            "10.\(Int.random(in: 44...47, using: &random))"
+                + ".\(Int.random(in: 0...255, using: &random)).0/24"
         }
         for (number, range) in ranges.enumerated() {
             try importer.add(.node, "n\(number)", ["spec": ["podCIDR": .string(range)]])

@@ -119,8 +119,8 @@ struct ImportReport {
             }
             guard !old.isEmpty || !lost.isEmpty else { return [] }
             return [
-                "the labels, taints and volumes of \(Self.list(Set(old + lost))); to keep them, use"
-                    + " `martlet server --cluster-init --restore`"
+                "the labels, taints and volumes of \(Self.list(Set(old + lost))), which only a"
+                    + " server's --restore keeps"
             ]
         }
         guard !old.isEmpty, !old.contains(server) else { return [] }
