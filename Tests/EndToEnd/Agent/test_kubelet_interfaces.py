@@ -137,7 +137,7 @@ class NodeOfUp(PodTools, unittest.TestCase):
                 'kubelet_runtime_operations_total{operation_type="run_podsandbox"} >= 1',
                 "kubelet_pleg_relist_duration_seconds_bucket", "process_resident_memory_bytes",
                 "kubelet_pleg_relist_interval_seconds_sum > 0",
-                'kubelet_cgroup_manager_duration_seconds_count{operation_type="create"} >= 2',
+                'kubelet_cgroup_manager_duration_seconds_count{operation_type="update"} >= 2',
                 'kubelet_evictions{eviction_signal="emptydirfs.limit"} == 1',
                 'kubelet_evictions{eviction_signal="memory.available"} == 0',
                 'volume_manager_total_volumes{state="actual_state_of_world"} >= 1',

@@ -26,7 +26,6 @@ public struct PodCgroups: Sendable {
     /// What the node's cgroup is in.
     private let base: Cgroup
     private let weighing: Locked<Void> = Locked(())
-    private let createTimes = Histogram(PodCgroups.timeBounds)
     private let updateTimes = Histogram(PodCgroups.timeBounds)
     private let destroyTimes = Histogram(PodCgroups.timeBounds)
 
@@ -93,8 +92,7 @@ public struct PodCgroups: Sendable {
         }
         let (levels, limits) = (Self.levels(of: pod), CgroupLimits(pod.spec))
         let start = MonotonicTime.now()
-        let times: Histogram = directory(levels) == nil ? createTimes : updateTimes
-        defer { times.observe(from: start, to: .now()) }
+        defer { updateTimes.observe(from: start, to: .now()) }
         if let slice = slice(levels) {
             try slice.set(Slice.properties(limits))
         } else {
@@ -174,10 +172,8 @@ public struct PodCgroups: Sendable {
 extension PodCgroups: MetricSource {
     public func write(to text: inout MetricsText) {
         guard isPrivate else { return }
-        let operations: [(String, Histogram)] = [
-            ("create", createTimes), ("destroy", destroyTimes), ("update", updateTimes),
-        ]
-        for (operation, times) in operations {
+        // There is no `create`, because the runtime does that.
+        for (operation, times) in [("destroy", destroyTimes), ("update", updateTimes)] {
             text.histogram(
                 "kubelet_cgroup_manager_duration_seconds", "Changes of pods' cgroups.",
                 labels: "operation_type=\"\(operation)\"", times)
