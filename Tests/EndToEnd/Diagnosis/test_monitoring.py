@@ -9,7 +9,7 @@ import unittest
 
 import yaml
 
-from cluster import ROOT, wait_for
+from cluster import ROOT, run, wait_for
 from hosts import Lan
 from prometheus import query
 
@@ -73,6 +73,10 @@ class Monitoring(unittest.TestCase):
         wait_for(expression, holds, seconds=90, every=0.5)
 
     def test_a_service_account_is_enough_for_the_alerts(self):
+        disk = self.lan.folder / "s3"
+        disk.mkdir()
+        run(["mount", "-t", "tmpfs", "-o", "size=512M", "tmpfs", str(disk)])
+        self.addCleanup(run, ["umount", "--lazy", str(disk)])
         s1, s2, s3 = servers = [self.lan.add(name) for name in ("s1", "s2", "s3")]
         s1.start("server", "--cluster-init", PROCESS).ready()
         for server in s2, s3:
@@ -100,10 +104,12 @@ class Monitoring(unittest.TestCase):
             "-w", "%{http_code}", "-H", "Authorization: Bearer " + stranger,
             s1.url + "/metrics").out, "403")
 
-        self.set_alarm(s1, "ACTIVATE")
+        # On this disk, a replica raises the alarm at 64 MiB, and steps aside at 32 MiB.
+        ballast = disk / "ballast"
+        run(["fallocate", f"--length={shutil.disk_usage(disk).free - 44 * 2**20}", str(ballast)])
         self.expect('ALERTS{alertstate="firing"}', "alertname", "MartletStoreAlarm")
-        self.set_alarm(s1, "DEACTIVATE")
-        self.expect("ALERTS", "alertname")
+        ballast.unlink()
+        self.expect('ALERTS{alertstate="firing"}', "alertname")
 
         # These two alerts are pending at first. They fire after minutes, as test_alerts shows.
         s3.stop()
@@ -112,17 +118,6 @@ class Monitoring(unittest.TestCase):
         s2.stop()
         self.expect('ALERTS{alertname="MartletHasNoQuorum"}')
         self.expect("martlet_store_in_quorum == 0", "instance", instances[0])
-
-    def set_alarm(self, server, action):
-        def call(path, **body):
-            pki = server.data / "pki"
-            return json.loads(server.run(
-                "curl", "-sf", "--noproxy", "*", "--cacert", f"{pki}/ca.crt", "--cert",
-                f"{pki}/client.crt", "--key", f"{pki}/client.key", "-d", json.dumps(body),
-                f"https://{server.address}:2379/v3/maintenance/{path}").out)
-
-        member = call("status")["header"]["member_id"]
-        call("alarm", action=action, memberID=member, alarm="NOSPACE")
 
     def test_each_line_of_the_logs_reaches_the_journal_once(self):
         host = self.lan.add("s1")
