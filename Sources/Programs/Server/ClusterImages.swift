@@ -32,10 +32,6 @@ package struct ClusterImages: Sendable {
                 if Set(new.map(\.id)).count == 1 {
                     for index in new.indices { new[index].digestNames += digestNames }
                 }
-                for (index, image) in new.enumerated() {
-                    let others = new.filter { $0.id == image.id && $0.name != image.name }
-                    new[index].importedWith = others.map(\.name)
-                }
                 if new.allSatisfy(former.contains), try await reportIfPresent(new) { return }
                 try await LocalImages.onEveryNode(of: hostFiles) { [new] in try await $0.load(new) }
                 let names = Set(new.map(\.name))

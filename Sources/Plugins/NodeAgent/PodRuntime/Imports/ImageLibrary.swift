@@ -56,7 +56,11 @@ package struct ImageLibrary: Sendable {
             Files.remove(folder)
             defer { Files.remove(folder) }
             let unpacked = try UnpackedArchive(archive, in: folder)
-            let images: [ImportedImage] = try unpacked.images(extraName: extraName)
+            var images: [ImportedImage] = try unpacked.images(extraName: extraName)
+            for (index, image) in images.enumerated() {
+                let others = images.filter { $0.id == image.id && $0.name != image.name }
+                images[index].importedWith = others.map(\.name)
+            }
             for digest in Set(images.flatMap(\.blobs)) {
                 let target: String = try path + "/" + ImportedImage.path(ofBlob: digest)
                 if try Files.isPresent(target) {
