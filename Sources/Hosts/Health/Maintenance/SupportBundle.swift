@@ -14,8 +14,7 @@ package struct SupportBundle {
     private static let settings: [String] = ["cluster.json", "host.json", "servers.json"]
     private static let hiddenKeys: Set<String> = [
         "secret", "proof", "remote", "password", "mirrors", "settings", "clusterSettings",
-        "chosenTokens",
-        "wireGuard",
+        "chosenTokens", "wireGuard",
     ]
 
     private let hostFiles: StoredHost

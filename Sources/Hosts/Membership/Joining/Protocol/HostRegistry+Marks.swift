@@ -63,7 +63,8 @@ extension HostRegistry {
                 return node.json
             }
         } catch {
-            guard [400, 403, 422].contains(error.code) else { throw error }
+            // A webhook that fails gives 500. Only a busy server is worth another request.
+            guard error.code <= 500, error.code != 429 else { throw error }
             return [error.message]
         }
         marks = outcome.withLock { $0.marks }

@@ -43,8 +43,8 @@ extension Descriptions {
         several.
         .port The port on the Service's address.
         .targetPort The number or name of the pods' port, by default the same as port.
-        .nodePort The port on every node, from 30000 to 32767, which is allocated if the type \
-        needs one.
+        .nodePort The port on every node, by default from 30000 to 32767, which is allocated if \
+        the type needs one.
         .protocol The port's transport: TCP (default), UDP or SCTP.
         .appProtocol What the pods speak, such as kubernetes.io/h2c, grpc or https, which the \
         ingress then uses instead of plain HTTP/1.1.
