@@ -44,7 +44,9 @@ package struct AdmissionSettings: Sendable {
         }
         for plugin in plugins {
             let given = try Self.members(plugin, among: ["name", "path", "configuration"])
-            let name: String = given["name"]?.stringValue ?? ""
+            guard let name: String = given["name"]?.stringValue else {
+                throw Problem("a plugin has no name")
+            }
             guard name == "PodSecurity" else {
                 throw Problem("only the plugin PodSecurity can be configured, not \"\(name)\"")
             }

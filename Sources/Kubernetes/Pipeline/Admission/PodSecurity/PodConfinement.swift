@@ -27,7 +27,7 @@ struct PodConfinement: MutatingAdmission {
             if level == nil, !defaults.isEmpty {
                 let labels: [String: String] = defaults.completing(
                     [:], of: request.namespace, user: request.user.name,
-                    runtimeClass: CoreV1.Pod(request.object).spec.runtimeClassName ?? "")
+                    runtimeClass: CoreV1.Pod(request.object).spec.runtimeClassName)
                 level = labels[BaselineLevel.label]
             }
             guard level ?? "privileged" != "privileged" else { return }

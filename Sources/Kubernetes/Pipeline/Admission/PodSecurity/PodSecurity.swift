@@ -41,7 +41,7 @@ struct PodSecurity: ValidatingAdmission {
         guard isLabelled == true || !defaults.isEmpty else { return }
         let labels: [String: String] = defaults.completing(
             namespace.labels, of: request.namespace, user: request.user.name,
-            runtimeClass: pod.spec.runtimeClassName ?? "")
+            runtimeClass: pod.spec.runtimeClassName)
         if request.kind == .pod, let faults = SecurityStandard(.enforce, labels).report(pod) {
             throw request.forbidden("violates " + faults)
         }

@@ -52,12 +52,16 @@ package struct PodSecurityDefaults: Sendable {
 
     /// A namespace's labels, completed by the defaults unless the request is exempt.
     func completing(
-        _ own: [String: String], of namespace: String, user: String = "", runtimeClass: String = ""
+        _ own: [String: String], of namespace: String, user: String? = nil,
+        runtimeClass: String? = nil
     ) -> [String: String] {
-        let asked: KeyValuePairs<String, String> = [
+        let asked: KeyValuePairs<String, String?> = [
             "namespaces": namespace, "usernames": user, "runtimeClasses": runtimeClass,
         ]
-        let isExempt: Bool = asked.contains { exemptions[$0.key]?.contains($0.value) == true }
+        let isExempt: Bool = asked.contains { list, name in
+            guard let name else { return false }
+            return exemptions[list]?.contains(name) == true
+        }
         return isExempt ? own : own.merging(labels) { given, _ in given }
     }
 
