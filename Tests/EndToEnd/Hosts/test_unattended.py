@@ -6,7 +6,7 @@ import json
 import shutil
 import unittest
 
-from cluster import run, wait_for
+from cluster import MARTLET, Cluster, run, wait_for
 from hosts import SWITCH, Lan
 from images import Image, require_containerd
 
@@ -162,6 +162,17 @@ class UnattendedTests(unittest.TestCase):
         self.assertIn("valid ports is 20000-20009", self.s2.kubectl(
             "create", "service", "nodeport", "b", "--tcp=80", "--node-port=30000", check=False).err)
 
+    def test_6_the_ingress_knows_the_domain(self):
+        self.s1.kubectl("run", "site", "--image=python", "--port=8000", "--expose", "--command",
+                        '--overrides={"spec":{"nodeName":"s1"}}', "--", "busybox", "httpd", "-f",
+                        "-p", "8000", "-h", "/etc")
+        self.s1.create("Service", "alias", {
+            "type": "ExternalName", "externalName": "site.default.svc.corp.test"})
+        self.s1.kubectl("annotate", "ingressclass", "martlet", "martlet.io/external-names=*")
+        self.s1.kubectl("create", "ingress", "site", "--rule=/*=alias:8000")
+        wait_for("the site", lambda: "site" in self.spare.run(
+            "curl", "-sSf", "-m", "5", "--noproxy", "*", f"http://{self.s2.address}/hosts").out)
+
     def test_7_pod_security_has_a_default(self):
         words = ["run", "root", "--image=none", "--privileged", "--dry-run=server"]
         self.assertIn('violates PodSecurity "baseline', self.s1.kubectl(*words, check=False).err)
@@ -199,7 +210,8 @@ class ServiceAccountKeyTests(unittest.TestCase):
         apply(server, "server", {"cluster-init": True, "runtime": "process"}).ready()
 
         def token():
-            return wait_for("a token", lambda: server.kubectl("create", "token", "default").out.strip())
+            return wait_for(
+                "a token", lambda: server.kubectl("create", "token", "default").out.strip())
 
         first, key = token(), str(server.home / "new.key")
         run(["openssl", "ecparam", "-genkey", "-name", "prime256v1", "-out", key])
@@ -232,3 +244,16 @@ class ServiceAccountKeyTests(unittest.TestCase):
         apply(server, "server", {"service-account-issuer": ["https://b.test"]}).ready()
         self.assertEqual([status(server, each) for each in (second, third)], ["401", "200"])
         server.kubectl("get", "configmap", "later")
+
+
+class LocalClusterTests(unittest.TestCase):
+    def test_the_domain_stays(self):
+        cluster = Cluster(replicas=1, flags=["--cluster-domain=corp.test"])
+        self.addCleanup(cluster.close)
+        cluster.up()
+        token = wait_for("a token", lambda: cluster.kubectl("create", "token", "default").out)
+        self.assertEqual(claims(token)["iss"], "https://kubernetes.default.svc.corp.test")
+        cluster.stop()
+        done = run([MARTLET, "up", "--data-dir", cluster.directory, "--cluster-domain=other.test"],
+                   check=False)
+        self.assertIn("the cluster uses corp.test", done.err)

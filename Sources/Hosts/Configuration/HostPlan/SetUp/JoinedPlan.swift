@@ -74,11 +74,7 @@ package struct JoinedPlan: Sendable {
             throw HostError(
                 "\(flag) \(wanted): the cluster uses \(actual), which cannot be changed")
         }
-        if let wanted: String = asked.clusterDomain, wanted != network.domain {
-            throw HostError(
-                "--cluster-domain \(wanted): the cluster uses \(network.domain), which cannot be"
-                    + " changed")
-        }
+        try network.requireDomain(asked)
         guard !network.clusterRange.overlaps(network.serviceRange) else {
             throw HostError(
                 "--cluster-cidr \(network.clusterRange) overlaps the Service range"

@@ -16,6 +16,13 @@ extension NetworkSettings {
         nodePorts = asked.nodePorts ?? nodePorts
     }
 
+    /// Throws if the flags name another domain, which running pods and their tokens would not know.
+    package func requireDomain(_ asked: NetworkOptions) throws(HostError) {
+        guard let wanted: String = asked.clusterDomain, wanted != domain else { return }
+        throw HostError(
+            "--cluster-domain \(wanted): the cluster uses \(domain), which cannot be changed")
+    }
+
     /// Takes the IPv6 ranges of the flags. They can be added if `mayAdd`, and never change.
     package mutating func adoptIPv6(_ asked: NetworkOptions, mayAdd: Bool) throws(HostError) {
         let flags: [(name: String, asked: IPNetwork?, actual: IPNetwork?)] = [

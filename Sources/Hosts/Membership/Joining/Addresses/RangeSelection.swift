@@ -28,6 +28,7 @@ package struct RangeSelection {
         let isRemembered: Bool = hostFiles.hasNetwork
         var settings: NetworkSettings = try hostFiles.network
         settings.adoptModes(options)
+        if isRemembered, hostFiles.hasLayout { try settings.requireDomain(options) }
         settings.clusterDomain = options.clusterDomain ?? settings.clusterDomain
         if let asked = options.serviceRange {
             guard !isRemembered || asked == settings.serviceRange else {
