@@ -121,6 +121,10 @@ class MoveToKubernetes(unittest.TestCase):
         host.kubectl("wait", "-n", "shop", "job/failed", "--for=condition=Failed")
         host.kubectl("delete", "pods", "-n", "shop", "-l", "job-name=tidied")
         wait_for("the old pod is gone", lambda: len(host.get("pods", "-n", "shop")["items"]) == 5)
+        # The token in the Secret keeps the signature of the first key.
+        host.run("openssl", "genrsa", "-out", "new.key", "2048")
+        host.stop()
+        host.start("server", "--service-account-signing-key-file=new.key").ready()
         cls.token = host.kubectl("create", "token", "-n", "shop", "robot").out.strip()
 
     @classmethod
@@ -220,6 +224,7 @@ class MoveToKubernetes(unittest.TestCase):
     def test_the_output_says_what_is_needed(self):
         for text in ("--service-cluster-ip-range=10.96.0.0/16", "10.244.0.0/16", "api-ca.key",
                      "secretbox key named martlet", "2 local volumes", "the grants of ann",
+                     "its signing keys from service-account-keys.pem",
                      "a load balancer, an ingress controller, metrics-server"):
             self.assertIn(text, self.output)
 
@@ -235,9 +240,9 @@ class LocalCluster(unittest.TestCase):
         os.mkdir(os.path.dirname(file))
         output = cluster.store("export", "--kubernetes", file).out
         self.assertNotIn("encrypted", output)
-        self.assertIn(" --service-account-issuer=https://own.test --service-account-issuer=https://"
-                      "kubernetes.default.svc.cluster.local --service-node-port-range=20000-20099\n",
-                      output)
+        self.assertIn(" --service-account-issuer=https://own.test"
+                      " --service-account-issuer=https://kubernetes.default.svc.cluster.local"
+                      " --service-node-port-range=20000-20099\n", output)
         self.assertEqual(run(["grep", "-c", "aHVudGVyMg", file]).out, "1\n")
         os.remove(file)
         cluster.store("put", "/registry/example.com/widgets/one", "junk")

@@ -56,9 +56,8 @@ struct StoreExport: ReportingCommand {
                 let (count, lines): (Int, [String]) = try convert(part.path, of: directory)
                 report =
                     lines + [
-                        "exported \(counted(count, "object")) of revision \(done.revision) to"
-                            + " \(output); next: stop Martlet and run `martlet reset` on every"
-                            + " host, then `etcdutl snapshot restore`"
+                        "exported \(counted(count, "object")) to \(output); next: stop Martlet and"
+                            + " run `martlet reset` on every host, then `etcdutl snapshot restore`"
                     ]
             }
             try part.finish(as: output)
