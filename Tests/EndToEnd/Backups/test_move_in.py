@@ -30,7 +30,7 @@ apiVersion: kubeadm.k8s.io/v1beta4
 kind: ClusterConfiguration
 networking:
   serviceSubnet: 10.43.0.0/16,fd00:43::/112
-  podSubnet: 10.42.0.0/15,fd00:42::/55
+  podSubnet: 10.40.0.0/15,fd00:42::/55
   dnsDomain: corp.test
 apiServer:
   certSANs: [api.corp.test]
@@ -176,7 +176,7 @@ class MoveIn(unittest.TestCase):
     def test_1_the_rehearsal_changes_nothing_and_tells_what_the_move_does(self):
         self.assertTrue(self.was_untouched)
         for line in ("keeps: Services in 10.43.0.0/16,fd00:43::/112, pods in"
-                     " 10.42.0.0/15,fd00:42::/55, and the domain corp.test",
+                     " 10.40.0.0/15,fd00:42::/55, and the domain corp.test",
                      "keeps: ports 80 and 443 for default/site",
                      "takes over: the pod network, in place of default/flannel",
                      "takes over: DNS, in place of kube-system/coredns",
@@ -208,7 +208,7 @@ class MoveIn(unittest.TestCase):
         self.assertEqual(a1["metadata"]["labels"]["node-role.kubernetes.io/worker"], "true")
         self.assertIn(TAINT, s1["spec"]["taints"])
         self.assertIn("gpu", [taint["key"] for taint in a1["spec"]["taints"]])
-        self.assertRegex(" ".join(a1["spec"]["podCIDRs"]), r"^10\.42\.\d+\.0/24 fd00:42:")
+        self.assertRegex(" ".join(a1["spec"]["podCIDRs"]), r"^10\.40\.\d+\.0/24 fd00:42:")
 
     def test_5_the_workloads_run_without_a_rollout_and_keep_their_ports(self):
         self.s1.kubectl("wait", "pod/db-0", "--for=condition=Ready", "--timeout=60s")

@@ -12,8 +12,8 @@ package struct ImportFindings: Sendable {
         "networkpolicies.crd.antrea.io",
     ]
     private static let unmovedFlags: [String] = [
-        "admission-control-config-file", "audit-", "authentication-", "authorization-config",
-        "authorization-webhook-", "oidc-", "token-auth-file",
+        "admission-control-config-file", "audit-", "authentication-config", "authentication-token-",
+        "authorization-config", "authorization-webhook-", "oidc-", "token-auth-file",
     ]
 
     /// The objects that serve port 80 or 443 of the nodes.

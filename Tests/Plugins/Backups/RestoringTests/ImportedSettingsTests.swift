@@ -47,6 +47,11 @@ import Testing
         #expect(found.losses.last?.contains("api.test") == true)
     }
 
+    @Test func podsLeaveARangeThatServicesAreIn() throws {
+        let found = try settings(services: ["10.96.0.0/12"], pods: ["10.97.1.0/24"])
+        #expect(found.network.clusterRange.description == "10.244.0.0/16")
+    }
+
     @Test func servicesNeverLoseTheirRange() {
         for ranges: JSON in [["fd00:43::/112"], ["10.0.0.0/8"]] {
             #expect(throws: HostError.self) { try settings(services: ranges) }

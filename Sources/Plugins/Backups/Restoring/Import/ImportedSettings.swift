@@ -86,9 +86,14 @@ package struct ImportedSettings {
                     + " them; give --service-cidr")
         }
         let pods: IPNetwork? = old.podRange(isIPv6: false)
-        network.clusterRange =
-            asked.clusterRange ?? pods.flatMap { NetworkOptions.clusterRange("\($0)") }
-            ?? network.clusterRange
+        // Kubernetes lets the two ranges overlap, but Martlet does not.
+        let usable: IPNetwork? = [pods, network.clusterRange]
+            .compactMap { $0.flatMap { NetworkOptions.clusterRange("\($0)") } }
+            .first { !$0.overlaps(network.serviceRange) }
+        guard let first: IPNetwork = asked.clusterRange ?? usable else {
+            throw HostError("give --cluster-cidr with a range outside \(network.serviceRange)")
+        }
+        network.clusterRange = first
         noteChange(ofPods: pods, to: network.clusterRange)
 
         guard
