@@ -63,6 +63,7 @@ nav:
           - guides/users.md
           - Backups and disaster recovery: guides/backups.md
           - guides/upgrade.md
+          - runbooks/move-a-cluster.md
       - The store:
           - guides/store.md
           - reference/store-guarantees.md
