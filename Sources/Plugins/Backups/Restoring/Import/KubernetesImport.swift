@@ -56,7 +56,7 @@ package struct KubernetesImport {
         var finish: (DataDirectory) throws -> Void = { _ in }
         place.finish = { try finish($0) }
         return try place.lay(replicas: replicas) { scratch in
-            let keys = DataDirectory(scratch + "/keys")
+            let keys = DataDirectory(scratch)
             let outcome: Outcome
             do { outcome = try convert(in: scratch, keysInto: keys) } catch {
                 throw HostError("nothing is imported: \(error)")
