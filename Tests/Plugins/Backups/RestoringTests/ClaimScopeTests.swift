@@ -32,7 +32,10 @@ struct ClaimScopeTests {
         #expect(scope.missingClaims(beside: ["data-db-0"]) == ["data-db-1", "wal-db-0"])
         #expect(scope.missingClaims(beside: ["data-db-0", "data-db-1", "wal-db-0"]).isEmpty)
         #expect(scope.missingClaims(beside: ["data-db-x"]).isEmpty)
-        #expect(claims.filter(scope.isUsedBySaved) == ["data-db-0", "data-db-1", "wal-db-0"])
+        #expect(
+            claims.filter { scope.isUsedBySaved($0) }.sorted() == [
+                "data-db-0", "data-db-1", "wal-db-0",
+            ])
     }
 
     @Test func podsOfEitherTimeTieTheirClaimsUntilTheyHaveEnded() throws {

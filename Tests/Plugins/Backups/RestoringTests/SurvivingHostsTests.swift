@@ -47,15 +47,15 @@ struct SurvivingHostsTests {
     }
 
     @Test func `A claim that had no data cannot find newer data under its volume's name`() throws {
-        var unused: [Object] = try workload("unused", in: "n", on: "a1")
+        var unused: [Object] = try workload("unused", in: "db", on: "a1")
         unused[1].setAnnotation("martlet.io/volume-use", "unused")
-        let pending: [Object] = ["n", "other"].map { namespace in
+        let pending: [Object] = ["db", "other"].map { namespace in
             let head: JSON = ["name": "pending", "namespace": .string(namespace), "uid": "old"]
             return Object(kind: .persistentVolumeClaim, json: ["metadata": head])
         }
         var random = SeededRandom(seed: 1)
         let hosts = SurvivingHosts(
-            try workload("rows", in: "n", on: "s1") + unused + pending,
+            try workload("rows", in: "db", on: "s1") + unused + pending,
             placed: [VolumePlace(node: "s1", name: "rows")], server: "s1", random: &random)
         let written = Dictionary(hosts.writes.map { ($0.key, $0) }) { $1 }
         #expect(try #require(written[pending[0].key]).uid != "old")

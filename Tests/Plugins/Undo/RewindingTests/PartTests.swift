@@ -77,7 +77,8 @@ import Testing
         let (claim, volume) = try storage("data")
         let running = try make(
             .job, "migrate",
-            "spec: {template: {spec: {restartPolicy: Never, containers: [{name: a, image: a}]}}}")
+            "spec: {template: {spec: {restartPolicy: Never, containers: [{name: a, image: a}]}}}",
+            uid: String(repeating: "a", count: 36))
         let done = running.edited {
             $0.status = ["conditions": [["type": "Complete", "status": "True"]]]
         }
