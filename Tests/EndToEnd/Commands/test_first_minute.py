@@ -58,7 +58,7 @@ class FirstMinute(unittest.TestCase):
             "--disable", "dashboard", "--dns-upstream=127.0.0.1:9")
         self.assertIn("ready: 3 replicas, 1 node", started.out)
         self.assertIn("already running", self.martlet("start").out)
-        self.assertIn("martlet stop", self.martlet("start", "--nodes=2", check=False).err)
+        self.assertIn("martlet stop", self.martlet("start", "--api-port=7444", check=False).err)
         self.assertEqual(self.failed_checks(), {})
         self.assertEqual(self.martlet("kubeconfig").out, (self.data / "kubeconfig").read_text())
 
