@@ -123,6 +123,16 @@ struct ResolverTests {
         #expect(try resolver.ask(query("nas.test")) == nil)
     }
 
+    @Test func aHostsEntryHidesAService() throws {
+        var resolver = try Resolver()
+        resolver.put("web", ["clusterIP": "10.96.1.1"])
+        resolver.replace(custom: [CustomNames(["a.override": "hosts {\n192.0.2.5 web\(suffix)\n}"])]
+        )
+        #expect(try resolver.ask(query("web\(suffix)"))?.answers.map(\.data) == [[192, 0, 2, 5]])
+        resolver.replace(custom: [])
+        #expect(try resolver.ask(query("web\(suffix)"))?.answers.map(\.data) == [[10, 96, 1, 1]])
+    }
+
     @Test func anyTextIsReadWithoutATrap() {
         let words = [
             "{", "}", "\n", "hosts", "rewrite", "name", "regex", "(", "\"", "#", "::1", "a",

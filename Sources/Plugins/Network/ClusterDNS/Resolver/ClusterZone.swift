@@ -15,6 +15,8 @@ public struct ClusterZone: Sendable {
     let machine: MachineNames?
     private var byService: [String: [DNSRecord]] = [:]
     private var byName: [DNSName: [DNSRecord]] = [:]
+    /// The user's own records, which hide all others of their names.
+    private var custom: [DNSName: [DNSRecord]] = [:]
     /// How many names with records lie below each name. Such a name exists without any of its own.
     private var descendants: [DNSName: Int] = [:]
 
@@ -74,12 +76,19 @@ public struct ClusterZone: Sendable {
         return !removed.isEmpty || !added.isEmpty
     }
 
+    mutating func replace(custom records: [DNSRecord]) {
+        for name in custom.keys { count(name, by: -1) }
+        custom = Dictionary(grouping: records, by: \.name)
+        for name in custom.keys { count(name, by: 1) }
+    }
+
     /// The status and sections of the answer, or nil if the name is not the cluster's.
     func lookup(_ name: DNSName, _ type: RecordType) -> DNSMessage? {
         let key: DNSName = name.lowercased
         let labels: [String] = key.labels
         let isInDomain: Bool = labels.reversed().starts(with: domainLabels.reversed())
-        var records: [DNSRecord]? = byName[key] ?? machine?.records(of: key, labels: labels)
+        var records: [DNSRecord]? =
+            custom[key] ?? byName[key] ?? machine?.records(of: key, labels: labels)
         if records == nil, isInDomain {
             records = descendants[key] == nil ? podRecords(key, labels) : []
         }
@@ -100,7 +109,9 @@ public struct ClusterZone: Sendable {
             guard type == .srv, record.type == .srv else { continue }
             let target = DNSName(wire: Bytes(record.data.dropFirst(6)))
             guard targets.insert(target).inserted else { continue }
-            result.additionals += (byName[target] ?? []).filter { $0.type != .srv }
+            result.additionals += (custom[target] ?? byName[target] ?? []).filter {
+                $0.type != .srv
+            }
         }
         if result.answers.isEmpty {
             var authority: DNSRecord = self.authority

@@ -73,7 +73,7 @@ public struct Resolver: Sendable {
     package mutating func replace(custom: [CustomNames]) {
         var seen: Set<DNSRecord> = []
         let records: [DNSRecord] = custom.flatMap(\.records).filter { seen.insert($0).inserted }
-        _ = zone.replace(service: "custom", with: records)
+        zone.replace(custom: records)
         rewrites = custom.flatMap(\.rewrites)
         replies.removeAll()
     }
