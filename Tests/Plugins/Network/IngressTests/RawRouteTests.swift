@@ -31,6 +31,17 @@ struct RawRouteTests {
         #expect(plan.wantedPorts.count == (reason == "Accepted" ? 2 : 1))
     }
 
+    @Test func `A wide range of node ports takes only those that Services hold`() {
+        var host = ListenerHost()
+        host.nodePorts = 80...32_767
+        let (tcp, udp) = (raw("a", ["TCP"]), raw("b", ["UDP"]))
+        let port: JSON = ["port": 1, "nodePort": 80, "protocol": "TCP"]
+        let holder = object(.service, "holder", ["spec": ["ports": [port]]])
+        #expect(GatewayPlan([tcp], host: host).reasons(tcp).first == "Accepted")
+        #expect(GatewayPlan([tcp, holder], host: host).reasons(tcp).first == "PortUnavailable")
+        #expect(GatewayPlan([udp, holder], host: host).reasons(udp).first == "Accepted")
+    }
+
     @Test func `The ports of the ingress and of Martlet count by transport`() {
         var host = ListenerHost()
         host.ingressPorts[80] = false

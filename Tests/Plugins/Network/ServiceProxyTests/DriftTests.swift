@@ -20,6 +20,14 @@ struct DriftTests {
         }
     }
 
+    @Test func `A wide range of node ports claims no foreign virtual server`() throws {
+        var host = try Samples().host
+        (host.nodePorts, host.externalAddress) = (80...32_767, IPAddress("192.0.2.1"))
+        let listing = "TCP  C0000201:1F90 wlc\nTCP  C0000201:7530 rr\n"
+        let servers = VirtualServers(listing: listing, host: host)
+        #expect(servers.frontends.map(\.destination.description) == ["192.0.2.1:30000"])
+    }
+
     @Test func `An edited opening in the FORWARD chain is replaced`() throws {
         let policy = ForwardPolicy(table: "t", host: try Samples().host)
         #expect(policy.commands(for: ["-P FORWARD ACCEPT"]).isEmpty)

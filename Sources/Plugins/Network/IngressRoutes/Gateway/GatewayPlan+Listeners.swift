@@ -383,7 +383,10 @@ extension GatewayPlan {
         let isEverywhere: Bool =
             host.listensEverywhere && (port.isUDP || !host.singleAddressPorts.contains(port.number))
         if reserved.contains(port.number), isShared || isEverywhere { return "Martlet" }
-        if host.nodePorts.contains(port.number) { return "the range of node ports" }
+        if host.keepsForNodePorts(port.number) { return "the range of node ports" }
+        if heldNodePorts.values.contains(where: { $0.contains(port) }) {
+            return "a Service, as its node port"
+        }
         let isBalanced: Bool =
             isShared
             && balancers.values.contains {

@@ -36,6 +36,11 @@ package struct ListenerHost: Sendable {
 
     package init() {}
 
+    /// Whether no listener gets the port, even while no Service holds it.
+    func keepsForNodePorts(_ port: Int) -> Bool {
+        nodePorts.contains(port) && ServiceDefaults.nodePorts.contains(port)
+    }
+
     /// Whether the sockets of the ingress are bound to all addresses.
     var listensEverywhere: Bool { nodeName != nil }
 }
@@ -61,6 +66,8 @@ package struct GatewayPlan: Sendable {
     var namespaceLabels: [String: JSON] = [:]
     /// LoadBalancer Services that have this host's address.
     var balancers: [ObjectReference: (owner: RouteOwner, ports: Set<ListenerPort>)] = [:]
+    /// The node ports that Services hold, unless the host keeps them free anyway.
+    var heldNodePorts: [ObjectReference: Set<ListenerPort>] = [:]
     /// What each Service of a Gateway has of the pool.
     var pooled: [ObjectReference: [ServiceAddress]] = [:]
     /// The Services of Gateways that have source ranges.
@@ -146,6 +153,7 @@ package struct GatewayPlan: Sendable {
         case .service:
             staleStatuses.formUnion(backends.apply(change))
             applyBalancer(change)
+            applyNodePorts(change)
             applyAddresses(change)
         case .namespace:
             let labels: JSON? = change.new?.json.path("metadata", "labels")
@@ -220,6 +228,20 @@ package struct GatewayPlan: Sendable {
             staleRoutes.formUnion(routes.served(in: source.text("namespace")))
         }
         areListenersStale = true
+    }
+
+    private mutating func applyNodePorts(_ change: Change) {
+        var ports: Set<ListenerPort> = []
+        if let spec = change.new.map({ CoreV1.Service($0).spec }) {
+            for port in spec.ports where port.protocol != "SCTP" {
+                let isUDP: Bool = port.protocol == "UDP"
+                ports.insert(ListenerPort(number: Int(port.nodePort), isUDP: isUDP))
+            }
+            ports.insert(ListenerPort(number: Int(spec.healthCheckNodePort), isUDP: false))
+        }
+        ports = ports.filter { $0.number > 0 && !host.keepsForNodePorts($0.number) }
+        if ports != heldNodePorts[change.reference] ?? [] { areListenersStale = true }
+        heldNodePorts[change.reference] = ports.isEmpty ? nil : ports
     }
 
     private mutating func applyBalancer(_ change: Change) {

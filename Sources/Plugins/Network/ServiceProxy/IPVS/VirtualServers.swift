@@ -1,4 +1,5 @@
 import Basics
+import Kinds
 
 /// The cluster's part of the kernel's IPVS table, and the `ipvsadm --restore` lines that change it.
 package struct VirtualServers: Sendable {
@@ -111,7 +112,9 @@ package struct VirtualServers: Sendable {
         let isLocal: Bool =
             target.address == host.externalAddress
             || host.nodes.contains { $0.address == target.address }
-        return isLocal && host.nodePorts.contains(Int(target.port))
+        // Other programs' servers may lie in a wider range, so packet rules serve its node ports.
+        let port = Int(target.port)
+        return isLocal && host.nodePorts.contains(port) && ServiceDefaults.nodePorts.contains(port)
     }
 
     private static func name(_ frontend: Frontend) -> String {
