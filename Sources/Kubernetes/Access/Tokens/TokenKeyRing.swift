@@ -38,8 +38,8 @@ package struct TokenKeyRing: Sendable {
     package var pem: String { all.map { $0.pem + "\n" }.joined() }
 
     /// The ring with another signing key, or other keys that verify. Without a list of those, all
-    /// present keys go on verifying.
+    /// present keys go on verifying. A signing key that is replaced here always does.
     package func rotated(signing next: TokenKey?, verifying: [TokenKey]?) -> TokenKeyRing {
-        TokenKeyRing(signing: next ?? signing, others: verifying ?? all)
+        TokenKeyRing(signing: next ?? signing, others: [signing] + (verifying ?? others))
     }
 }

@@ -15,6 +15,9 @@ import Tokens
         #expect(ring.all.map(\.pem) == [third, first, second].map(\.pem))
         #expect(ring.rotated(signing: third, verifying: nil).pem == ring.pem)
         #expect(ring.rotated(signing: nil, verifying: [third]).others.isEmpty)
+        let fourth = TokenKey()
+        let replaced = ring.rotated(signing: fourth, verifying: [fourth])
+        #expect(replaced.all.map(\.pem) == [fourth, third].map(\.pem))
         for text in ["", "-----BEGIN PUBLIC KEY-----\nAAAA\n-----END PUBLIC KEY-----"] {
             #expect(throws: TokenKeyRing.Problem.self) { try TokenKeyRing(pem: text) }
         }
