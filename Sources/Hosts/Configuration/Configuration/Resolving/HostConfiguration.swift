@@ -102,11 +102,22 @@ package struct HostConfiguration: Sendable {
         }
     }
 
+    /// `MARTLET_TOKEN`, where it counts. A host that only starts again may have any leftover there,
+    /// which must not become a token of its cluster unless it has chosen one before.
+    private var environmentToken: String? {
+        guard let text: String = facts.token, !text.allSatisfy(\.isWhitespace) else { return nil }
+        let options: HostOptions = specification.options
+        guard let host: HostSettings = try? stored.joined, !options.rejoins, options.restore == nil
+        else { return text }
+        let hasChosen: Bool = host.chosenTokens?.contains { $0.role == .server } == true
+        return hasChosen || JoinToken(text) != nil ? text : nil
+    }
+
     private mutating func addFacts(for command: HostCommandName) {
         if command.isLocal { specification.remembered.environment = facts.environment }
         if command == .server { specification.isForDevelopment = facts.isInContainerImage }
         if command == .server || command == .agent, specification.options.token == nil {
-            specification.options.token = facts.token
+            specification.options.token = environmentToken
         }
         guard var restore: RestoreRequest = specification.options.restore else { return }
         restore.time = facts.restoreTime
