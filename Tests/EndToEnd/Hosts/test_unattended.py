@@ -61,7 +61,8 @@ class UnattendedTests(unittest.TestCase):
             "node-taint": ["old=1:PreferNoSchedule"],
             "kubelet-arg": ["cloud-provider=external", "provider-id=test://a1",
                             "container-log-max-size=4Ki", "container-log-max-files=2"]})
-        apply(cls.s2, "server", {"server": cls.s1.url, **servers})
+        apply(cls.s2, "server", {"server": cls.s1.url, "token": TOKEN, "runtime": "process",
+                                 "agent-token": AGENT_TOKEN})
         for host in cls.a1, cls.s2:
             wait_for("it to wait", lambda host=host: "waiting for the cluster" in host.output)
         apply(cls.s1, "server", {
@@ -76,12 +77,23 @@ class UnattendedTests(unittest.TestCase):
         self.assertNotEqual(done.code, 0, done)
         return done.err
 
+    def report(self):
+        done = self.s1.run("martlet", "status", check=False)
+        return done.out + done.err
+
+    def tokens(self):
+        """The id of each role's token."""
+        rows = self.s1.run("martlet", "token", "list").out.splitlines()
+        return {row.split()[1]: row.split()[0] for row in rows if "chosen on" in row}
+
     def lookup(self, name):
         return self.a1.run("dig", "+short", "+time=1", "+tries=1", "@10.244.0.1", name,
                            check=False).out.strip()
 
     def test_1_only_the_chosen_tokens_join(self):
         self.assertEqual(self.s1.nodes(), {"s1": True, "s2": True, "a1": True})
+        self.assertEqual(self.s1.get("node", "s1")["spec"]["podCIDR"], "10.244.1.0/24")
+        self.assertIn("chooses the server token", self.s1.output)
         self.assertIn("token is wrong", self.refusal("agent", "--token", TOKEN + "x"))
         self.assertIn("at least 16 characters", self.refusal("agent", "--token", "short"))
         self.assertIn("cannot join a server", self.refusal("server", "--token", AGENT_TOKEN))
@@ -175,7 +187,9 @@ class UnattendedTests(unittest.TestCase):
 
     def test_7_pod_security_has_a_default(self):
         words = ["run", "root", "--image=none", "--privileged", "--dry-run=server"]
-        self.assertIn('violates PodSecurity "baseline', self.s1.kubectl(*words, check=False).err)
+        for host in self.s1, self.s2:
+            self.assertIn('violates PodSecurity "baseline', host.kubectl(*words, check=False).err)
+        self.assertIn("the same on all servers", self.report())
         self.s1.kubectl(*words, "-n", "kube-system")
         self.s1.create("ReplicaSet", "root", {
             "selector": {"matchLabels": {"app": "root"}},
@@ -185,21 +199,34 @@ class UnattendedTests(unittest.TestCase):
             self.s1.get("replicaset", "root")["status"]))
 
     def test_8_dns_has_the_users_names(self):
-        rules = ("hosts {\n  192.0.2.50 nas.example.test\n  fallthrough\n}\n"
+        rules = ("hosts {\n  192.0.2.50 nas.example.test\n"
+                 "  192.0.2.51 web.default.svc.corp.test\n  fallthrough\n}\n"
                  "rewrite name api.example.test kubernetes.default.svc.corp.test\ntemplate ANY\n")
         self.s1.kubectl("-n", "kube-system", "create", "configmap", "coredns-custom",
                         "--from-literal=own.override=" + rules)
         wait_for("the name", lambda: self.lookup("nas.example.test") == "192.0.2.50")
         self.assertEqual(self.lookup("api.example.test"), "10.96.0.1")
+        self.assertEqual(self.lookup("web.default.svc.corp.test"), "192.0.2.51")
         wait_for("the event", lambda: "template ANY" in json.dumps(
             self.s1.get("events", "-n", "kube-system")))
         self.s1.kubectl("-n", "kube-system", "delete", "configmap", "coredns-custom")
         wait_for("the name to go", lambda: self.lookup("nas.example.test") != "192.0.2.50")
 
-    def test_9_the_first_server_starts_again_and_takes_a_new_token(self):
-        apply(self.s1, "server", {"agent-token": AGENT_TOKEN + "-2"}).ready()
+    def test_9_revoked_tokens_stay_revoked_and_a_dropped_default_ends(self):
+        before = self.tokens()
+        self.s1.run("martlet", "token", "delete", before["server"])
+        apply(self.s1, "server", {"agent-token": AGENT_TOKEN + "-2",
+                                  "admission-control-config-file": None}).ready()
         self.assertIn("token is wrong", self.refusal("agent", "--token", AGENT_TOKEN))
-        self.assertEqual(self.s1.run("martlet", "token", "list").out.count("chosen on s1"), 2)
+        after = self.tokens()
+        self.assertEqual(list(after), ["agent"])
+        self.assertIn("Pod Security level differs between s1 and s2", self.report())
+        wait_for("s2 to follow",
+                 lambda: "podSecurity" not in (self.s2.data / "host.json").read_text())
+        apply(self.s2, "server", {}).ready()
+        wait_for("s2 to skip its token", lambda: "stays invalid" in self.s2.logs())
+        self.assertEqual(self.tokens(), after)
+        self.assertIn("the same on all servers", self.report())
 
 
 class ServiceAccountKeyTests(unittest.TestCase):
@@ -212,6 +239,13 @@ class ServiceAccountKeyTests(unittest.TestCase):
         def token():
             return wait_for(
                 "a token", lambda: server.kubectl("create", "token", "default").out.strip())
+
+        plain = server.enter
+        for leftover in "", "short", "a-placeholder-that-is-long":
+            server.enter = [*plain, "env", "MARTLET_TOKEN=" + leftover]
+            apply(server, "server", {}).ready()
+            self.assertNotIn("chosenTokens", (server.data / "host.json").read_text())
+        server.enter = plain
 
         first, key = token(), str(server.home / "new.key")
         run(["openssl", "ecparam", "-genkey", "-name", "prime256v1", "-out", key])
@@ -230,6 +264,10 @@ class ServiceAccountKeyTests(unittest.TestCase):
         self.assertEqual([status(server, each) for each in (first, second, third)],
                          ["401", "200", "200"])
 
+        run(["openssl", "ecparam", "-genkey", "-name", "prime256v1", "-out", key])
+        apply(server, "server", {"token": TOKEN}).ready()
+        self.assertEqual(status(server, third), "200")
+
         backup = str(server.home / "cluster.backup")
         server.run("martlet", "backup", "save", backup)
         server.stop()
@@ -240,6 +278,8 @@ class ServiceAccountKeyTests(unittest.TestCase):
             "service-account-key-file": None, "service-account-issuer": None}).ready()
         self.assertEqual([status(server, each) for each in (first, second, third)],
                          ["401", "200", "200"])
+        wait_for("the chosen token",
+                 lambda: "chosen on s1" in server.run("martlet", "token", "list").out)
         server.kubectl("create", "configmap", "later")
         apply(server, "server", {"service-account-issuer": ["https://b.test"]}).ready()
         self.assertEqual([status(server, each) for each in (second, third)], ["401", "200"])

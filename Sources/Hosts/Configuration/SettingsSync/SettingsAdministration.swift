@@ -67,6 +67,16 @@ package final class SettingsAdministration: Sendable {
         try await HostReleases.ofWitnesses(in: settings.store)
     }
 
+    /// Throws unless all servers enforce the same default Pod Security levels.
+    package func requireSamePodSecurity() async throws {
+        let groups: [[String]] = try await PodSecurityRecords(settings.store).groups()
+        guard groups.count > 1 else { return }
+        let names: [String] = groups.map { $0.joined(separator: ", ") }
+        throw HostError(
+            "the default Pod Security level differs between \(names.joined(separator: " and "));"
+                + " restart them with the same --admission-control-config-file, or with none")
+    }
+
     /// A line for each server that stays without the API's address.
     package func exceptions(in stored: StoredSettings) async throws -> [String] {
         guard host != nil, stored.values.has(.apiAddress) else { return [] }

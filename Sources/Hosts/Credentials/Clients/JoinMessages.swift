@@ -25,6 +25,8 @@ public struct ClusterDescription: Codable, Sendable {
     public var clusterDomain: String?
     public var tokenIssuers: [String]?
     public var nodePorts: ClosedRange<Int>?
+    /// The PodSecurityConfiguration that the server enforces, in JSON.
+    public var podSecurity: String?
     public var podNetwork: PodNetworkMode = .vxlan
     public var proxyMode: String = ""
     public var disabled: [String] = []

@@ -5,11 +5,12 @@ import SettingsSync
 import Views
 
 extension ClusterHealth {
-    /// Fails for a destination that cannot be decrypted.
+    /// Fails for a destination that cannot be decrypted, and for servers that admit different pods.
     static func settings(_ hostFiles: StoredHost) async throws -> String {
         let cluster = try SettingsAdministration(hostFiles)
         let stored: StoredSettings = try await cluster.read()
         if let note = stored.values.sealedNote { throw HostError(note) }
+        try await cluster.requireSamePodSecurity()
         let lines: [String] = try await cluster.exceptions(in: stored)
         return lines.isEmpty ? "the same on all servers" : lines.joined(separator: "; ")
     }

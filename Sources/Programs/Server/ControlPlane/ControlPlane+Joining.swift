@@ -1,4 +1,5 @@
 import APIServer
+import Admission
 import Basics
 import Credentials
 import Host
@@ -8,7 +9,9 @@ import PluginParameters
 
 extension ControlPlane {
     /// Nil under `martlet up`, which no host can join.
-    func joinService(_ server: APIServer) async throws -> JoinService? {
+    func joinService(_ server: APIServer, _ admission: AdmissionSettings) async throws
+        -> JoinService?
+    {
         guard let host = try hostFiles.joined, let own = host.ownServer else {
             return nil
         }
@@ -21,6 +24,7 @@ extension ControlPlane {
         cluster.clusterDomain = network.clusterDomain
         cluster.tokenIssuers = network.tokenIssuers
         cluster.nodePorts = network.nodePorts
+        cluster.podSecurity = try admission.podSecurityText
         cluster.podNetwork = host.podNetwork
         cluster.proxyMode = network.proxyMode.rawValue
         cluster.disabled = kubernetes.disabled.map(\.rawValue).sorted()
@@ -34,7 +38,8 @@ extension ControlPlane {
             cluster: cluster, own: own,
             credentials: HostCredentials(try ClusterPKI(directory, now: .now()).api),
             pipeline: server.pipeline, admin: admin, hostFiles: hostFiles,
-            tunnels: { await server.tunnels.open(to: $0) }, log: log)
+            tunnels: { await server.tunnels.open(to: $0) },
+            hasAdmissionFile: kubernetes.access.admissionPath != nil, log: log)
     }
 
     /// Gives the endpoints of the `kubernetes` Service. Nil under `martlet up`, whose servers only

@@ -60,7 +60,7 @@ struct ControlPlane {
         options.bodyMemoryBytes = MemoryLimit.uploadBytes
         options.connectionMemoryBytes = MemoryLimit.userConnectionBytes
         options.isOutOfService = isOutOfService
-        options.admission = try AdmissionSettings(kubernetes.access, network)
+        options.admission = try AdmissionSettings(kubernetes.access, on: hostFiles)
         options.planner = PlanProcess.planner(
             serviceRange: options.serviceRange, options.admission, kubernetes)
         options.volumeBackups = volumeBackups
@@ -85,7 +85,7 @@ struct ControlPlane {
         options.metrics = storeMetrics + [health]
         let server = APIServer(store: store, cache: cache, options: options)
         api.withLock { $0 = server }
-        let join: JoinService? = try await joinService(server)
+        let join: JoinService? = try await joinService(server, options.admission)
         let relay = VolumeTransfer.Relay(store: store) { [tunnels = server.tunnels] in
             await tunnels.open(to: $0)
         }

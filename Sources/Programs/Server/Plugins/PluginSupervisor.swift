@@ -140,7 +140,7 @@ struct PluginSupervisor: Sendable {
                     ? ["--service-cidr", try hostFiles.network.serviceCIDR]
                     : [PluginLink.storeOnlyFlag]
                 if servesKubernetes {
-                    let admission = try AdmissionSettings(kubernetes.access, try hostFiles.network)
+                    let admission = try AdmissionSettings(kubernetes.access, on: hostFiles)
                     arguments += [AdmissionSettings.flag, admission.argument]
                 }
             } else {

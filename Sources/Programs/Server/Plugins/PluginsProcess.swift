@@ -59,7 +59,7 @@ package struct PluginsProcess: Sendable {
         var environment: PluginEnvironment = try server.environment(
             namesOnly: [.event],
             serviceRange: try hostFiles.network.serviceCIDR,
-            admission: try AdmissionSettings(kubernetes.access, try hostFiles.network), log: log)
+            admission: try AdmissionSettings(kubernetes.access, on: hostFiles), log: log)
         environment.crashDirectory = directory.pluginsPath(replica)
         environment.onLeadership = { leads in leading.withLock { $0 += leads ? 1 : -1 } }
         let joined: HostSettings? = try hostFiles.joined

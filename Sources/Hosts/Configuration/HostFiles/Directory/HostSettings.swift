@@ -35,6 +35,8 @@ package struct HostSettings: Codable, Sendable, Equatable {
     package var rejoinToken: String?
     /// The tokens that the latest start of this server has chosen for the cluster.
     package var chosenTokens: [ChosenToken.Digest]?
+    /// The PodSecurityConfiguration that a server has inherited from the others, in JSON.
+    package var podSecurity: String?
     /// Tells a cluster that was restored with `--as-copy` from its original and from other copies.
     package var copyID: String?
     /// The components that the servers had turned off when an agent last asked. On a server, those

@@ -54,6 +54,9 @@ package struct Enrollment {
         if options.role == .server {
             let chosen: [ChosenToken.Digest] = try options.chosenTokens(
                 isFirst: snapshot != nil || host.server == nil, isNew: plan.isNew)
+            for token in chosen where host.chosenTokens?.contains(token) != true {
+                notify(.note("this server chooses the \(token.role) token \(token.id)"))
+            }
             host.chosenTokens = chosen.isEmpty ? nil : chosen
         }
         if snapshot != nil || plan.way == .found {
@@ -170,6 +173,7 @@ package struct Enrollment {
         network.proxyMode = ProxyMode(rawValue: cluster.proxyMode) ?? .nftables
         host.podNetwork = cluster.podNetwork
         host.copyID = cluster.copyID
+        host.podSecurity = options.role == .server ? cluster.podSecurity : nil
         if let asked = options.podNetwork, asked != cluster.podNetwork {
             throw HostError(
                 "--pod-network \(asked): the cluster uses \(cluster.podNetwork), which a join does"

@@ -128,7 +128,7 @@ package struct HostRegistry: Sendable {
         var keys: [Bytes] = claims.filter { $0.value == Bytes(name.utf8) }.map(\.key)
         keys += [ServerList.key(name), HostKeys.backupsKey(name), HostKeys.nameKey(name)]
         keys += [RotationService.key(name), Self.witnessPrefix + name.utf8, CloneGuard.key(name)]
-        keys.append(NodeMarks.key(name))
+        keys += [NodeMarks.key(name), PodSecurityRecords.key(name)]
         keys += try await store.records(under: HostKeys.backupsKey(name + "/")).map(\.key)
         try await store.apply(keys.map { .delete(key: $0) })
         ranges.rewind()

@@ -28,6 +28,7 @@ public final class JoinService: Sendable {
     private let tokens: TokenRegistry
     private let rotation: RotationService
     private let sharedKeys: SharedKeys
+    private let hasAdmissionFile: Bool
     private let log: Logger
     private let revokedGroups: Locked<Set<String>> = Locked([])
     /// Whether the store has the tokens that this server's flags choose.
@@ -38,13 +39,14 @@ public final class JoinService: Sendable {
         cluster: ClusterDescription, own: ServerAddress, credentials: HostCredentials,
         pipeline: WritePipeline, admin: (any StoreAdmin)?,
         hostFiles: StoredHost, tunnels: @escaping CloneGuard.Tunnels,
-        log: Logger
+        hasAdmissionFile: Bool, log: Logger
     ) async throws {
         self.cluster = cluster
         self.own = own
         self.hostFiles = hostFiles
         self.credentials = credentials
         self.admin = admin
+        self.hasAdmissionFile = hasAdmissionFile
         sharedKeys = SharedKeys(hostFiles.directory)
         rotation = try RotationService(hostFiles.directory, store: pipeline.cache.store)
         self.log = log
@@ -69,13 +71,38 @@ public final class JoinService: Sendable {
         while !Task.isCancelled, (try? await publish(in: servers)) == nil {
             try? await Task.sleep(for: .milliseconds(500))
         }
+        async let inheriting: Void = PodSecurityRecords(store).followDefault {
+            await self.inherit(podSecurity: $0)
+        }
         var known: [Member]?
         while admin != nil, !Task.isCancelled {
             let members: [Member]? = try? await store.status().members
             if members != known, (try? await servers.dropFormerMembers()) != nil { known = members }
             try? await Task.sleep(for: .seconds(10))
         }
-        await following
+        _ = await (following, inheriting)
+    }
+
+    /// Keeps the other servers' default for the next start.
+    private func inherit(podSecurity document: String?) async {
+        let wanted: String? = hasAdmissionFile ? nil : document
+        do {
+            try await NIOThreadPool.singleton.runIfActive { [directory] in
+                guard try directory.load().joined?.podSecurity != wanted else { return }
+                _ = try directory.updateHost { $0.podSecurity = wanted }
+            }
+        } catch {
+            log.warning("cannot save the default Pod Security level: \(error)")
+        }
+    }
+
+    /// A host that has waited for the cluster must not take the pod range of its first server.
+    /// If this fails, the server's agent meets the same error and reports it.
+    private func registerSelfIfUnknown() async throws {
+        guard try await store.record(HostKeys.nameKey(own.name)) == nil,
+            let identity: HostIdentity = try hostFiles.joined?.identity
+        else { return }
+        _ = try? await hosts.register(identity)
     }
 
     func answer(_ route: JoinRoute, _ body: Bytes) async throws -> Bytes {
@@ -165,7 +192,14 @@ public final class JoinService: Sendable {
         var listed: ServerAddress = own
         if rotation.running.serial > 0 { listed.rotation = rotation.running.serial }
         try await servers.publish(listed)
-        try await tokens.choose(try hostFiles.joined?.chosenTokens ?? [], by: own.name, now: .now())
+        try await PodSecurityRecords(store).publish(
+            cluster.podSecurity, isOwn: hasAdmissionFile, of: own.name)
+        let chosen: [ChosenToken.Digest] = try hostFiles.joined?.chosenTokens ?? []
+        for token in try await tokens.choose(chosen, by: own.name, now: .now()) {
+            log.warning(
+                "the \(token.role) token \(token.id) of this server's flags was deleted or"
+                    + " replaced, and stays invalid; choose another")
+        }
         hasChosen.withLock { $0 = true }
     }
 
@@ -194,6 +228,7 @@ public final class JoinService: Sendable {
         files.merge(try credentials.files(for: host, now: .now())) { _, new in new }
         let servers: [ServerAddress] = try await ServerList(store).all()
         let authorities: Authorities? = try await authorities(for: request)
+        if host.name != own.name { try await registerSelfIfUnknown() }
         let (range, isNew): (IPNetwork, Bool) = try await hosts.register(host)
         if isNewServer, admin != nil {
             do {

@@ -28,20 +28,30 @@ struct TokenRegistry: Sendable {
         try await store.apply([.put(key: key(record.id), value: value, lease: 0)])
     }
 
-    /// Stores the tokens of a server's flags, in place of those that were chosen before.
-    func choose(_ chosen: [ChosenToken.Digest], by server: String, now: WallTime) async throws {
+    /// Stores the tokens of a server's flags, in place of those that were chosen before. Returns
+    /// those that it has skipped, because they were once deleted or replaced.
+    func choose(_ chosen: [ChosenToken.Digest], by server: String, now: WallTime) async throws
+        -> [ChosenToken.Digest]
+    {
+        var skipped: [ChosenToken.Digest] = []
         for digest in chosen {
-            let former: [TokenRecord] = try await all().filter {
-                $0.isChosen == true && $0.role == digest.role && $0.id != digest.id
+            let former: [TokenRecord] = try await all().filter { record in
+                record.isChosen == true && record.role == digest.role
+                    && !chosen.contains { $0.id == record.id }
             }
             let record = TokenRecord(
                 digest, expires: now.adding(seconds: Self.lifetimeSecondsMax),
                 description: "chosen on \(server)")
             let value: Bytes = try JoinCoding.encode(record)
-            try await store.apply(
-                former.map { .delete(key: key($0.id)) }
-                    + [.put(key: key(digest.id), value: value, lease: 0)])
+            let request = CommitRequest(
+                guards: [.modRevision(key: tombstone(digest.id), equals: 0)],
+                mutations: former.flatMap(removal) + [
+                    .put(key: key(digest.id), value: value, lease: 0)
+                ])
+            if case .committed = try await store.commit(request) { continue }
+            skipped.append(digest)
         }
+        return skipped
     }
 
     /// Answers a host that knows a token. Any other learns nothing to try guesses against.
@@ -59,10 +69,11 @@ struct TokenRegistry: Sendable {
     }
 
     func delete(_ id: String) async throws {
-        guard try await store.record(key(id)) != nil else {
+        guard let found: KeyValue = try await store.record(key(id)) else {
             throw rejection(404, "there is no token \(id)")
         }
-        try await store.apply([.delete(key: key(id))])
+        let record: TokenRecord? = try? JoinCoding.decode(found.value) as TokenRecord
+        try await store.apply(record.map(removal) ?? [.delete(key: key(id))])
     }
 
     /// Throws unless the token lets a host join in this role.
@@ -84,6 +95,15 @@ struct TokenRegistry: Sendable {
             )
         }
     }
+
+    /// A chosen token leaves a tombstone, because some server's flags may still hold it.
+    private func removal(of record: TokenRecord) -> [CommitRequest.Mutation] {
+        let deletion: CommitRequest.Mutation = .delete(key: key(record.id))
+        guard record.isChosen == true else { return [deletion] }
+        return [deletion, .put(key: tombstone(record.id), value: [], lease: 0)]
+    }
+
+    private func tombstone(_ id: String) -> Bytes { Bytes("/martlet/revoked-tokens/\(id)".utf8) }
 
     private func key(_ id: String) -> Bytes { HostKeys.tokensPrefix + id.utf8 }
 }
