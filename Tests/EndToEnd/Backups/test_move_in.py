@@ -8,6 +8,7 @@ import contextlib
 import json
 import shlex
 import sqlite3
+import stat
 import unittest
 import urllib.request
 import zipfile
@@ -45,6 +46,7 @@ ENCRYPTION = json.dumps({
 STORAGE = "/var/lib/rancher/k3s/storage/pvc-1_default_data"
 CLAIM = {"accessModes": ["ReadWriteOnce"], "storageClassName": "local-path"}
 TAINT = {"key": "node-role.kubernetes.io/control-plane", "effect": "PreferNoSchedule"}
+EXCLUDED = "node.kubernetes.io/exclude-from-external-load-balancers"
 ROBOT = "system:serviceaccount:default:robot"
 
 
@@ -65,9 +67,9 @@ def node(name, *taints, **labels):
 
 
 OBJECTS = [
-    node("s1", TAINT, **{"node-role.kubernetes.io/control-plane": ""}),
+    node("s1", TAINT, **{"node-role.kubernetes.io/control-plane": "", EXCLUDED: ""}),
     node("a1", {"key": "gpu", "value": "yes", "effect": "PreferNoSchedule"}, disk="fast",
-         **{"node-role.kubernetes.io/worker": "true"}),
+         **{"node-role.kubernetes.io/worker": "true", EXCLUDED: ""}),
     resource("StorageClass", "local-path", apiVersion="storage.k8s.io/v1",
              provisioner="rancher.io/local-path", volumeBindingMode="WaitForFirstConsumer"),
     described(resource("PersistentVolume", "pvc-1", spec={
@@ -80,7 +82,10 @@ OBJECTS = [
         **CLAIM, "volumeName": "pvc-1", "resources": {"requests": {"storage": "1Gi"}}}),
     workload("Deployment", "site",
              container("busybox httpd -f -p 8080 -h /d & " + IDLE, volumeMounts=[mount("d", "/d")]),
-             volumes=[{"name": "d", "persistentVolumeClaim": {"claimName": "data"}}]),
+             volumes=[{"name": "d", "persistentVolumeClaim": {"claimName": "data"}}],
+             securityContext={"fsGroup": 65532}),
+    resource("Pod", "pinned", spec={
+        "nodeName": "a1", "containers": [container(IDLE)], "terminationGracePeriodSeconds": 1}),
     described(resource("Service", "site", spec={
         "type": "LoadBalancer", "selector": {"app": "site"},
         "ports": [{"port": 80, "targetPort": 8080}]}),
@@ -133,7 +138,9 @@ class MoveIn(unittest.TestCase):
         cls.directory = a1.data.parent / STORAGE.removeprefix("/var/lib/")
         cls.directory.mkdir(parents=True)
         (cls.directory / "index.html").write_text("42 orders")
-        s1.start(*shlex.split(move)[1:], "--runtime=process").ready()
+        (cls.directory / "index.html").chmod(0o600)
+        cls.move = [*shlex.split(move)[1:], "--runtime=process"]
+        s1.start(*cls.move).ready()
         s2.join("server", s1, "--runtime=process")
         a1.join("agent", s1, "--runtime=process")
         s2.ready()
@@ -155,6 +162,10 @@ class MoveIn(unittest.TestCase):
         def get(*words):
             return json.loads(old.kubectl("get", *words, "-ojson").out)
 
+        create(old.kubectl, described(resource("ConfigMap", "owned"), ownerReferences=[{
+            "apiVersion": "v1", "kind": "Node", "name": "s1",
+            "uid": get("node/s1")["metadata"]["uid"]}]))
+        old.until("the CA", lambda: get("-nkube-system", "configmap/kube-root-ca.crt"))
         old.until("the old controllers' pods", lambda: all(
             name in old.kubectl("get", "pods", "-A").out for name in ("coredns-", "site-", "db-0")))
         old.until("the claim", lambda: get("pvc/data")["status"]["phase"] == "Bound")
@@ -206,12 +217,15 @@ class MoveIn(unittest.TestCase):
         s1, a1 = self.s1.get("node/s1", "node/a1")["items"]
         self.assertEqual(s1["metadata"]["labels"]["node-role.kubernetes.io/control-plane"], "")
         self.assertEqual(a1["metadata"]["labels"]["node-role.kubernetes.io/worker"], "true")
+        self.assertNotIn(EXCLUDED, s1["metadata"]["labels"] | a1["metadata"]["labels"])
         self.assertIn(TAINT, s1["spec"]["taints"])
         self.assertIn("gpu", [taint["key"] for taint in a1["spec"]["taints"]])
         self.assertRegex(" ".join(a1["spec"]["podCIDRs"]), r"^10\.40\.\d+\.0/24 fd00:42:")
 
     def test_5_the_workloads_run_without_a_rollout_and_keep_their_ports(self):
-        self.s1.kubectl("wait", "pod/db-0", "--for=condition=Ready", "--timeout=60s")
+        self.s1.kubectl("wait", "pod/db-0", "pod/pinned", "--for=condition=Ready", "--timeout=60s")
+        self.assertEqual(self.s1.get("pod/pinned")["spec"]["nodeName"], "a1")
+        self.assertNotIn("ownerReferences", self.s1.get("configmap/owned")["metadata"])
         for machine in self.s1, self.s2, self.a1:
             self.assertEqual(page(machine), "42 orders")
         self.assertEqual(
@@ -236,6 +250,9 @@ class MoveIn(unittest.TestCase):
                          ["42 orders"])
         self.assertEqual(page(self.s2), "42 orders")
         self.assertEqual((self.directory / "index.html").read_text(), "42 orders")
+        # Kubernetes applies no fsGroup to a hostPath volume.
+        for path in self.directory / "index.html", *self.s2.data.glob("node/storage/*/*.html"):
+            self.assertEqual(stat.S_IMODE(path.stat().st_mode), 0o600, path)
 
     def test_7_the_ports_stay_until_a_server_forgets_that(self):
         def served():
@@ -255,6 +272,12 @@ class MoveIn(unittest.TestCase):
                            f"--restore={self.s1.home}/old.db", check=False)
         self.assertRegex(done.err, "nothing is restored: /registry/secrets/.* is encrypted; give")
         self.assertLessEqual({path.name for path in machine.data.iterdir()}, {"lock"})
+
+    def test_9_repeating_the_move_tells_how_to_restart_and_protects_the_volumes(self):
+        self.s1.stop()
+        (self.s1.data / "node/storage/pvc-2").mkdir(parents=True)
+        self.assertRegex(self.s1.run("martlet", *self.move, check=False).err,
+                         "needs only `martlet server`.*another --data-dir.*node/storage holds")
 
     def k3s_keys(self, machine):
         """Two CAs of P-256, and a signing key that has replaced the one of the old tokens."""
@@ -302,8 +325,16 @@ class MoveIn(unittest.TestCase):
                 ("compact_rev_key", 0, b""), ("gap-2", 1, None), config_map("changed", "old"),
                 config_map("gone", "old"), *rows])
             database.execute("PRAGMA wal_checkpoint(TRUNCATE)")
-            database.executemany(
-                insert, [config_map("changed", "new"), config_map("gone", "old", 1)])
+            self.assertIn("--old-pki lacks the CA in the old cluster's", machine.run(
+                "martlet", "server", "--cluster-init", "--restore=state 1?.db",
+                "--old-pki=server/tls", "--dry-run", check=False).err)
+            root = described(resource("ConfigMap", "kube-root-ca.crt", data={
+                "ca.crt": (machine.home / "server/tls/server-ca.crt").read_text()}),
+                namespace="kube-system", uid="root")
+            database.executemany(insert, [
+                config_map("changed", "new"), config_map("gone", "old", 1),
+                ("/registry/configmaps/kube-system/kube-root-ca.crt", 0,
+                 json.dumps(root).encode())])
             machine.start("server", "--cluster-init", "--restore=state 1?.db",
                           "--old-pki=server/tls", "--runtime=process").ready()
         self.assertRegex(machine.output, "breaks: this host's old labels .* a1, s1")

@@ -23,30 +23,43 @@ package struct ImportFindings: Sendable {
     package internal(set) var adopted: [String: [String]] = [:]
     /// The other volumes that lie on one node.
     package private(set) var staticVolumes: [String] = []
+    /// By configuration, the webhooks without whose Service no pod that they select is created.
+    private var podWebhooks: [String: [JSON]] = [:]
+    private var namespaceLabels: [String: [String: String]] = [:]
+    /// By `NAMESPACE/NAME` of the Service.
+    private var serviceSelectors: [String: [String: String]] = [:]
+    /// By namespace, the labels of each workload's pods.
+    private var podLabels: [String: [[String: String]]] = [:]
+
     /// The webhook configurations that must admit the very pods that serve them.
-    package private(set) var blockingWebhooks: [String] = []
+    package var blockingWebhooks: [String] {
+        podWebhooks.filter { $0.value.contains(where: selectsOwnPods) }.keys.sorted()
+    }
 
     mutating func observe(kept object: Object) {
         let name: String = "\(object.namespace)/\(object.name)"
         switch object.kind {
+        case .namespace: namespaceLabels[object.name] = object.labels
         case .service:
             let spec: CoreV1.ServiceSpec = CoreV1.Service(object).spec
+            serviceSelectors[name] = spec.selector
             if spec.type == "LoadBalancer" || !spec.externalIPs.isEmpty,
                 spec.ports.contains(where: { [80, 443].contains($0.port) })
             {
                 webPortHolders.append(name)
             }
         case .deployment, .daemonSet, .statefulSet:
-            observe(AppsV1.DaemonSet(object).spec.template.spec, of: name)
+            let template: CoreV1.PodTemplateSpec = AppsV1.DaemonSet(object).spec.template
+            podLabels[object.namespace, default: []].append(template.metadata.labels)
+            observe(template.spec, of: name)
         case .pod where object.controllerOwner == nil: observe(CoreV1.Pod(object).spec, of: name)
         case .persistentVolume where object.annotation("martlet.io/adopted") == nil:
             let spec: CoreV1.PersistentVolumeSpec = CoreV1.PersistentVolume(object).spec
             if spec.local.exists || spec.hostPath.exists { staticVolumes.append(object.name) }
         default:
-            guard object.kind.kind.hasSuffix("WebhookConfiguration"),
-                object.json["webhooks"]?.elements.contains(where: Self.blocksAllPods) == true
-            else { return }
-            blockingWebhooks.append(object.name)
+            guard object.kind.kind.hasSuffix("WebhookConfiguration") else { return }
+            let webhooks: [JSON] = object.json["webhooks"]?.elements ?? []
+            podWebhooks[object.name, default: []] += webhooks.filter(Self.mustAdmitPods)
         }
     }
 
@@ -65,20 +78,38 @@ package struct ImportFindings: Sendable {
             pod.hostNetwork ? $0.containerPort : $0.hostPort
         }
         if ports.contains(80) || ports.contains(443) { webPortHolders.append(name) }
-        if pod.containers.contains(where: { $0.image.contains("metallb/controller") }) {
+        if pod.containers.contains(where: {
+            $0.image.contains("metallb/controller") || $0.image.contains("metallb-controller")
+        }) {
             hasMetalLB = true
         }
     }
 
-    private static func blocksAllPods(_ webhook: JSON) -> Bool {
-        let selectors: [JSON] = ["namespaceSelector", "objectSelector"].compactMap { webhook[$0] }
+    private func selectsOwnPods(_ webhook: JSON) -> Bool {
+        let service: JSON? = webhook.path("clientConfig", "service")
+        let namespace: String = service?["namespace"]?.stringValue ?? ""
+        var labels: [String: String] = namespaceLabels[namespace] ?? [:]
+        labels["kubernetes.io/metadata.name"] = namespace
+        let everything: JSON = [:]
+        let namespaces = LabelSelector(stored: webhook["namespaceSelector"] ?? everything)
+        let objects = LabelSelector(stored: webhook["objectSelector"] ?? everything)
+        guard namespaces.matches({ labels[$0] }) else { return false }
+        if objects.isEverything { return true }
+        let name: String = service?["name"]?.stringValue ?? ""
+        let wanted: [String: String] = serviceSelectors["\(namespace)/\(name)"] ?? [:]
+        return !wanted.isEmpty
+            && podLabels[namespace, default: []].contains { pod in
+                wanted.allSatisfy { pod[$0.key] == $0.value } && objects.matches { pod[$0] }
+            }
+    }
+
+    private static func mustAdmitPods(_ webhook: JSON) -> Bool {
         let rules: [JSON] = webhook["rules"]?.elements ?? []
         func has(_ rule: JSON, _ list: String, _ wanted: JSON) -> Bool {
             rule[list]?.elements.contains { $0 == wanted || $0 == "*" || $0 == "*/*" } == true
         }
         return webhook["failurePolicy"] != "Ignore"
             && webhook.path("clientConfig", "service") != nil
-            && selectors.allSatisfy { $0.objectValue?.isEmpty != false }
             && rules.contains {
                 has($0, "apiGroups", "") && has($0, "resources", "pods")
                     && has($0, "operations", "CREATE")

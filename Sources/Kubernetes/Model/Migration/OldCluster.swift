@@ -8,8 +8,13 @@ import Views
 package struct OldCluster: Sendable {
     private static let controlPlane: Set<String> = ["kube-apiserver", "kube-controller-manager"]
 
-    /// By name: a Node with only the labels and taints that its next host is to get.
-    package private(set) var nodes: [String: JSON] = [:]
+    private static let excluded: String = "node.kubernetes.io/exclude-from-external-load-balancers"
+
+    /// By name: a Node with only its lasting labels and taints.
+    private(set) var knownNodes: [String: CoreV1.Node] = [:]
+    private(set) var isK3s: Bool = false
+    /// The PEM of the CAs by which pods trusted the API server. Nil if nothing has shown them.
+    package private(set) var rootCAs: String?
     /// The names of the nodes, by their label `kubernetes.io/hostname`.
     private(set) var nodesByHostName: [String: String] = [:]
     /// In the order of the old cluster's families. Empty if nothing has shown them.
@@ -21,6 +26,18 @@ package struct OldCluster: Sendable {
     private var nodeRanges: [IPNetwork] = []
     private var servedDomain: String?
 
+    /// By name: a Node with only the labels and taints that its next host is to get. kubeadm
+    /// excludes its control plane from load balancers, but some host must serve Martlet's.
+    package var nodes: [String: JSON] {
+        let excludesAll: Bool = knownNodes.values.allSatisfy {
+            $0.metadata.labels[Self.excluded] != nil
+        }
+        return knownNodes.mapValues { known in
+            var node: CoreV1.Node = known
+            if excludesAll { node.metadata.labels[Self.excluded] = nil }
+            return node.json
+        }
+    }
     /// Nil if nothing has shown it.
     package var domain: String? { servedDomain ?? flags["cluster-domain"]?.last }
     /// Those of ServiceAccount tokens. New tokens name the first.
@@ -54,6 +71,8 @@ package struct OldCluster: Sendable {
         case (.serviceCIDR, _, "kubernetes"):
             let texts: [JSON] = object.spec["cidrs"]?.elements ?? []
             serviceRanges = texts.compactMap { $0.stringValue.flatMap { IPNetwork($0) } }
+        case (.configMap, "kube-system", "kube-root-ca.crt"):
+            rootCAs = CoreV1.ConfigMap(object).data["ca.crt"]
         case (.configMap, "kube-system", "coredns"):
             let file = Corefile(CoreV1.ConfigMap(object).data["Corefile"] ?? "")
             servedDomain = file.domain
@@ -96,11 +115,13 @@ package struct OldCluster: Sendable {
         var kept = CoreV1.Node(["metadata": [:]] as JSON)
         kept.metadata.labels = object.labels.filter { !Self.isOfKubelet(label: $0.key, $0.value) }
         kept.spec.taints = old.spec.taints.filter { !Self.isPassing(taint: $0.key) }
-        nodes[object.name] = kept.json
+        knownNodes[object.name] = kept
         // A server of k3s runs the control plane within itself.
         let text: String = object.annotation("k3s.io/node-args") ?? ""
         let words: [JSON] = (try? JSON.parse(Bytes(text.utf8)))?.elements ?? []
-        if words.first == "server" { observe(commandLine: words.compactMap(\.stringValue)) }
+        guard words.first == "server" else { return }
+        isK3s = true
+        observe(commandLine: words.compactMap(\.stringValue))
     }
 
     /// Each server has its own command line. The first that has a flag counts.

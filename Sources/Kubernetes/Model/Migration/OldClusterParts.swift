@@ -67,6 +67,36 @@ package enum OldClusterParts {
         return rest.isEmpty && json.path("metadata", "deletionTimestamp") != nil
     }
 
+    /// Each host gets a new Node, so the garbage collector would delete what an old one owns.
+    static func removeNodeOwners(_ json: inout JSON) {
+        let all: [JSON] = json.path("metadata", "ownerReferences")?.elements ?? []
+        let rest: [JSON] = all.filter { $0["apiVersion"] != "v1" || $0["kind"] != "Node" }
+        guard rest.count < all.count else { return }
+        json.set(rest.isEmpty ? nil : .array(rest), at: "metadata", "ownerReferences")
+    }
+
+    /// Has a running pod wait for the next host of its node, where its `hostPath` data lies. If it
+    /// kept its `nodeName`, it would be deleted as an orphan before that host joins.
+    static func pin(_ object: inout Object, in old: OldCluster) {
+        guard isOnOldNode(object) else { return }
+        let node: String = CoreV1.Pod(object).spec.nodeName
+        let onNode: JSON = ["key": "metadata.name", "operator": "In", "values": [.string(node)]]
+        object.spec.set(
+            ["nodeSelectorTerms": [["matchFields": [onNode]]]], at: "affinity", "nodeAffinity",
+            "requiredDuringSchedulingIgnoredDuringExecution")
+        // These did not keep it from running there, but they would stop the scheduler.
+        object.spec["nodeSelector"] = nil
+        for taint in old.knownNodes[node]?.spec.taints ?? [] where taint.effect == "NoSchedule" {
+            let toleration: JSON = [
+                "key": .string(taint.key), "operator": "Exists", "effect": "NoSchedule",
+            ]
+            let present: [JSON] = object.spec["tolerations"]?.elements ?? []
+            if !present.contains(toleration) {
+                object.spec["tolerations"] = .array(present + [toleration])
+            }
+        }
+    }
+
     /// Takes the old cluster's nodes out of an object that is kept, and its tokens unless they
     /// stay valid.
     static func detach(_ object: inout Object, keepsTokens: Bool) {

@@ -6,6 +6,8 @@ import Views
 /// A job that workloads did in the old cluster, and that Martlet does itself.
 package enum ReplacedPart: String, CaseIterable, Sendable {
     case podNetwork = "the pod network"
+    /// They cannot attach to Martlet's pod network, and nothing does their job.
+    case chainedPlugins = "chained CNI plugins"
     case dns = "DNS"
     case proxy = "the routing of Services"
     case loadBalancer = "LoadBalancer Services"
@@ -20,6 +22,10 @@ package enum ReplacedPart: String, CaseIterable, Sendable {
     private static let pluginHelpers: Set<String> = [
         "antrea-controller", "calico-kube-controllers", "calico-typha", "cilium-envoy",
         "cilium-operator", "hubble-relay",
+    ]
+    /// Parts of the names and images of CNI plugins that add to another one.
+    private static let chainedNames: [String] = [
+        "consul", "istio", "kuma", "linkerd", "multus", "whereabouts",
     ]
     private static let systemWorkloads: [String: ReplacedPart] = [
         "coredns": .dns, "kube-dns": .dns, "node-local-dns": .dns, "nodelocaldns": .dns,
@@ -44,15 +50,23 @@ package enum ReplacedPart: String, CaseIterable, Sendable {
     private static func of(workload object: Object) -> ReplacedPart? {
         let pod: CoreV1.PodSpec = AppsV1.DaemonSet(object).spec.template.spec
         let configuresCNI: Bool =
-            object.kind == .daemonSet && pod.hostNetwork
+            object.kind == .daemonSet
             && pod.volumes.contains { $0.hostPath.path.split(separator: "/").last == "net.d" }
-        if configuresCNI || pluginNamespaces.contains(object.namespace)
+        let names: [String] = [object.name] + pod.containers.map(\.image)
+        if configuresCNI,
+            names.contains(where: { name in chainedNames.contains { name.contains($0) } })
+        {
+            return .chainedPlugins
+        }
+        if configuresCNI && pod.hostNetwork || pluginNamespaces.contains(object.namespace)
             || pluginHelpers.contains(object.name)
         {
             return .podNetwork
         }
         if object.label("svccontroller.k3s.cattle.io/svcname") != nil { return .loadBalancer }
-        if object.name == "local-path-provisioner" { return .localStorage }
+        if object.name == "local-path-provisioner", LocalPathAdoption.replaces(pod) {
+            return .localStorage
+        }
         return object.namespace == "kube-system" ? systemWorkloads[object.name] : nil
     }
 

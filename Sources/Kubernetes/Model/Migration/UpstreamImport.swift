@@ -32,6 +32,8 @@ public struct UpstreamImport {
     package var replacedParts: Set<ReplacedPart> = Set(ReplacedPart.allCases)
     /// Whether the new cluster has the old one's signing key.
     package var keepsTokens: Bool = false
+    /// Whether hosts will join under the names of the old nodes.
+    package var keepsNodes: Bool = false
     /// How to give the keys of encrypted objects.
     package var keysAdvice: String = "give --encryption-provider-config"
 
@@ -59,6 +61,17 @@ public struct UpstreamImport {
     /// By resource and reason.
     public var omissions: [Omission] {
         omitted.values.sorted { ($0.resource, $0.reason) < ($1.resource, $1.reason) }
+    }
+
+    /// Whether it has NetworkPolicies that nothing enforced, and that get Martlet's pod network.
+    package var hasDormantPolicies: Bool {
+        guard kept[ResourceKind.networkPolicy.qualifiedPlural] != nil,
+            replacedParts.contains(.podNetwork)
+        else { return false }
+        let plugins: [String] = replaced[.podNetwork] ?? []
+        guard plugins.allSatisfy({ $0.contains("flannel") }) else { return false }
+        guard old.isK3s else { return !plugins.isEmpty }
+        return (old.flags["disable-network-policy"]?.last ?? "false") != "false"
     }
 
     /// The value to store under the same key; nil if the key is left out.
@@ -117,6 +130,7 @@ public struct UpstreamImport {
             }
             guard json["metadata"]?.objectValue != nil else { throw MigrationError("no metadata") }
             json.set(nil, at: "metadata", "selfLink")
+            OldClusterParts.removeNodeOwners(&json)
             kept[resource, default: 0] += 1
             return StoredValue.encode(json)
         } catch {
@@ -160,6 +174,7 @@ public struct UpstreamImport {
         {
             throw MigrationError(reason)
         }
+        if keepsNodes { OldClusterParts.pin(&object, in: old) }
         OldClusterParts.detach(&object, keepsTokens: keepsTokens)
         if replacedParts.contains(.localStorage) { adoptStorage(&object) }
         findings.observe(kept: object)

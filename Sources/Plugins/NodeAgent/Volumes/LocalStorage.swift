@@ -156,7 +156,9 @@ package struct LocalStorage: Sendable {
             if !Files.isDirectory(path) { try Files.rename(fresh, to: path) }
             try Files.sync(directory: directory)
         }
-        return ClaimedVolume(path: path, origin: .provisioned)
+        var claimed = ClaimedVolume(path: path, origin: .provisioned)
+        claimed.wasHostPath = volume.annotation("martlet.io/former-source") == "hostPath"
+        return claimed
     }
 
     /// Whether a pod that had the claim's earlier volume still has any claim on this node. It may

@@ -118,7 +118,7 @@ package struct VolumeDirectory: Sendable {
     private func link(_ volume: ClaimedVolume, as name: String, group: UInt32?, policy: String?)
         throws
     {
-        var group: UInt32? = group
+        var group: UInt32? = volume.wasHostPath ? nil : group
         var place: HostPath?
         var target: String = volume.path
         switch volume.origin {

@@ -171,10 +171,106 @@ extension UpstreamImport {
             "own", ["key": "kubernetes.io/hostname", "operator": "In", "values": ["a1"]])
         #expect(own?.annotation("volume.kubernetes.io/selected-node") == "a1.corp.test")
         #expect(own?.spec["local"] == ["path": "/opt/a"] && own?.spec["hostPath"] == nil)
+        #expect(own?.annotation("martlet.io/former-source") == "hostPath")
         let shared = try volume("shared", ["key": "kubernetes.io/hostname", "operator": "Exists"])
         #expect(shared?.annotation("martlet.io/adopted") == nil)
         #expect(importer.findings.adopted == ["a1.corp.test": ["own"]])
         #expect(importer.findings.staticVolumes == ["shared"])
+    }
+
+    @Test func aBarePodWaitsForItsNodeDespiteItsTaint() throws {
+        var importer = UpstreamImport(keys: nil)
+        importer.keepsNodes = true
+        try importer.add(
+            .node, "a1", ["spec": ["taints": [["key": "gpu", "effect": "NoSchedule"]]]])
+        let pod = try #require(try importer.add(.pod, "shop/a", ["spec": ["nodeName": "a1"]]))
+        let required: JSON? = pod.spec.path(
+            "affinity", "nodeAffinity", "requiredDuringSchedulingIgnoredDuringExecution")
+        let rule: JSON = ["key": "metadata.name", "operator": "In", "values": ["a1"]]
+        let expected: JSON = ["nodeSelectorTerms": [["matchFields": [rule]]]]
+        #expect(required == expected)
+        #expect(pod.spec["nodeName"]?.stringValue == nil)
+        #expect(pod.spec["tolerations"]?.elements.last?["key"]?.stringValue == "gpu")
+    }
+
+    @Test func noNodeOwnsWhatStays() throws {
+        var importer = UpstreamImport(keys: nil)
+        let node: JSON = ["apiVersion": "v1", "kind": "Node", "name": "a", "uid": "a"]
+        let other: JSON = ["apiVersion": "longhorn.io/v1", "kind": "Node", "name": "b", "uid": "b"]
+        let kept = try importer.add(
+            .configMap, "shop/a", metadata: ["ownerReferences": [node, other]])
+        #expect(kept?.ownerReferences.map(\.uid) == ["b"])
+    }
+
+    @Test func someNodeServesLoadBalancers() throws {
+        var importer = UpstreamImport(keys: nil)
+        let key = "node.kubernetes.io/exclude-from-external-load-balancers"
+        var labels: JSON = [:]
+        labels[key] = "true"
+        try importer.add(.node, "s1", metadata: ["labels": labels])
+        #expect(importer.old.nodes["s1"]?.path("metadata", "labels")?[key]?.stringValue == nil)
+        try importer.add(.node, "a1")
+        #expect(importer.old.nodes["s1"]?.path("metadata", "labels")?[key]?.stringValue == "true")
+    }
+
+    @Test(arguments: ["cluster.local/local-path-provisioner", "corp.test/disks"])
+    func aProvisionerIsLeftOutOnlyIfItsClassIsAdopted(name: String) throws {
+        var importer = UpstreamImport(keys: nil)
+        let main: JSON = ["name": "c", "command": ["start", "--provisioner-name", .string(name)]]
+        let workload = try importer.add(
+            .deployment, "disks/local-path-provisioner", template(["containers": [main]]))
+        let kept = try importer.add(.storageClass, "a", ["provisioner": .string(name)])
+        let isAdopted: Bool = name.hasPrefix("cluster.local")
+        #expect((workload == nil) == isAdopted)
+        #expect(
+            kept?.json["provisioner"]?.stringValue == (isAdopted ? "martlet.io/local-path" : name))
+    }
+
+    @Test func chainedPluginsAreNotThePodNetworkAndAnyMetalLBIsFound() throws {
+        var importer = UpstreamImport(keys: nil)
+        let volume: JSON = ["name": "c", "hostPath": ["path": "/etc/cni/net.d"]]
+        try importer.add(.daemonSet, "a/istio-cni-node", template(["volumes": [volume]]))
+        try importer.add(
+            .daemonSet, "a/kube-multus-ds", template(["hostNetwork": true, "volumes": [volume]]))
+        #expect(importer.replaced == [.chainedPlugins: ["a/istio-cni-node", "a/kube-multus-ds"]])
+        let main: JSON = ["name": "c", "image": "bitnami/metallb-controller:0.14"]
+        try importer.add(.deployment, "a/b", template(["containers": [main]]))
+        #expect(importer.findings.hasMetalLB)
+    }
+
+    @Test func policiesThatNothingEnforcedAreFound() throws {
+        func isDormant(k3s flag: String? = nil, plugin: String? = nil) throws -> Bool {
+            var importer = UpstreamImport(keys: nil)
+            if let flag {
+                let words = JSON.string(#"["server", "\#(flag)"]"#)
+                try importer.add(.node, "a", metadata: ["annotations": ["k3s.io/node-args": words]])
+            }
+            let volume: JSON = ["name": "c", "hostPath": ["path": "/etc/cni/net.d"]]
+            let pod: JSON = template(["hostNetwork": true, "volumes": [volume]])
+            if let plugin { try importer.add(.daemonSet, "net/" + plugin, pod) }
+            #expect(!importer.hasDormantPolicies)
+            try importer.add(.networkPolicy, "shop/deny")
+            return importer.hasDormantPolicies
+        }
+        #expect(try isDormant(k3s: "--disable-network-policy"))
+        #expect(try isDormant(plugin: "kube-flannel-ds"))
+        #expect(try !isDormant(k3s: "--cluster-init"))
+        #expect(try !isDormant(k3s: "--disable-network-policy", plugin: "cilium"))
+    }
+
+    @Test(arguments: ["policy", "kube-system"])
+    func aWebhookBlocksUnlessItExemptsItsOwnNamespace(exempt: String) throws {
+        var importer = UpstreamImport(keys: nil)
+        let others: JSON = [
+            "key": "kubernetes.io/metadata.name", "operator": "NotIn", "values": [.string(exempt)],
+        ]
+        let rule: JSON = ["apiGroups": [""], "resources": ["pods"], "operations": ["CREATE"]]
+        let webhook: JSON = [
+            "name": "a.b.test", "clientConfig": ["service": ["namespace": "policy", "name": "a"]],
+            "namespaceSelector": ["matchExpressions": [others]], "rules": [rule],
+        ]
+        try importer.add(.validatingWebhookConfiguration, "hook", ["webhooks": [webhook]])
+        #expect(importer.findings.blockingWebhooks == (exempt == "policy" ? [] : ["hook"]))
     }
 
     @Test func whoHoldsTheWebPortsIsFound() throws {

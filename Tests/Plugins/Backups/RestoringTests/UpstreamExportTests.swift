@@ -80,6 +80,15 @@ struct UpstreamExportTests {
         #expect(unused?.path("spec", "hostPath", "type") == "DirectoryOrCreate")
     }
 
+    @Test func `A volume that has moved in as a hostPath leaves as one`() throws {
+        var export = UpstreamExport()
+        let text = volume(on: "a", use: "used\n    martlet.io/former-source: hostPath")
+        let left = try export.exported("persistentvolumes/pvc-1", text)
+        #expect(left?.path("spec", "local") == JSON?.none)
+        #expect(left?.path("spec", "hostPath", "path") == "/old/storage/pvc-1")
+        #expect(left?.path("spec", "hostPath", "type") == "Directory")
+    }
+
     @Test func `A held volume or an unreadable value stops the export`() {
         var export = UpstreamExport()
         let held = volume(on: "a", message: "held for the move 7")

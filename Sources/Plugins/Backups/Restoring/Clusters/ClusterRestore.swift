@@ -70,9 +70,11 @@ package struct ClusterRestore {
         for name in try Files.names(directory.path)
         where name == "cluster.json" || name.hasPrefix("replica-") {
             if try restore.folders.obstacle(at: name) == nil { continue }
+            let start: String =
+                isJoined ? "a restart needs only `martlet server`" : "start without it"
             throw HostError(
-                "--restore does not overwrite \(directory.path)/\(name); start without it, or use"
-                    + " an empty directory")
+                "--restore does not overwrite \(directory.path)/\(name); \(start). "
+                    + (try restore.adviceOnUsedDirectory()))
         }
         do {
             let host = RestoringHost(
@@ -135,6 +137,18 @@ package struct ClusterRestore {
         // The next restore or download replaces what stays.
         if Files.exists(scratch) { try? folders.discardStaged() }
         Files.remove(scratch)
+    }
+
+    /// Whoever empties the directory to make room would delete the volumes in it.
+    private func adviceOnUsedDirectory() throws -> String {
+        let advice: String = "For a new cluster, give another --data-dir"
+        for name in try Files.names(directory.path)
+        where name == "node" || StoredCluster.localNumber(ofNode: name) != nil {
+            let storage: String = "\(directory.path)/\(name)/storage"
+            guard try !Files.volumeNames(in: storage).isEmpty else { continue }
+            return advice + ", and keep this one, because \(storage) holds the data of volumes"
+        }
+        return advice
     }
 
     private mutating func prepare(
@@ -233,7 +247,9 @@ package struct ClusterRestore {
         // Those are the saved keys for a snapshot of Martlet's own objects.
         if let name: String = present.first(where: ["host.json", "pki"].contains) {
             guard request.asksForImport else { return false }
-            throw HostError("\(directory.path) is not empty: it holds \(name)")
+            throw HostError(
+                "\(directory.path) is not empty: it holds \(name). "
+                    + (try adviceOnUsedDirectory()))
         }
         guard let outcome = try KubernetesImport.run(request, options, scratch, into: staging)
         else {

@@ -36,10 +36,11 @@ struct ExportedVolumes {
         if let folder: String = folders[local.node], let place = local.places.dropFirst().first {
             volume.spec.local.path = "\(folder)/\(place.name)"
         }
-        if local.isUnused, volume.spec.local.exists {
-            // It may have no directory yet, and a kubelet creates none for a `local` volume.
+        let wasHostPath: Bool = object.annotation("martlet.io/former-source") == "hostPath"
+        if local.isUnused || wasHostPath, volume.spec.local.exists {
+            // For a `local` volume, a kubelet creates no directory, and applies a pod's `fsGroup`.
             volume.spec.hostPath.path = volume.spec.local.path
-            volume.spec.hostPath.type = "DirectoryOrCreate"
+            volume.spec.hostPath.type = local.isUnused ? "DirectoryOrCreate" : "Directory"
             volume.spec.local = .absent
         }
         return volume.json

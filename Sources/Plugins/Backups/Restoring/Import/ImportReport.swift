@@ -58,7 +58,7 @@ struct ImportReport {
     }
 
     private var takenOver: [String] {
-        ReplacedPart.allCases.compactMap { part in
+        ReplacedPart.allCases.filter { $0 != .chainedPlugins }.compactMap { part in
             conversion.replaced[part].map { "\(part.rawValue), in place of \(Self.list($0))" }
         }
             + findings.adopted.sorted { $0.key < $1.key }.map { node, claims in
@@ -98,6 +98,9 @@ struct ImportReport {
                 "\($0), which only the old network plugin enforced"
             }
         }
+        add(conversion.replaced[.chainedPlugins] ?? []) {
+            "what needs the CNI plugins \($0), which are left out, unless you give --pod-network cni"
+        }
         add(conversion.kept.keys.filter { $0 == "helmcharts.helm.cattle.io" }) {
             "changes to \($0); their releases stay, and `helm` upgrades them"
         }
@@ -105,7 +108,7 @@ struct ImportReport {
             "what kube-apiserver did for \($0), unless you give Martlet's flags for it"
         }
         add(findings.blockingWebhooks) {
-            "all pods, until you delete the webhooks \($0), which must admit their own pods"
+            "all pods that the webhooks \($0) select, their own included, until you delete them"
         }
         return texts
     }

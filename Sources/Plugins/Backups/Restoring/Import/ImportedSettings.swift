@@ -31,6 +31,11 @@ package struct ImportedSettings {
         let asked: NetworkOptions = options?.kubernetes.network ?? NetworkOptions()
         try takeRanges(of: conversion.old, asked)
         takeNames(of: conversion.old, asked)
+        if conversion.hasDormantPolicies, options?.kubernetes.isEnabled(.networkPolicy) != false {
+            losses.append(
+                "connections that the NetworkPolicies forbid, which the old cluster did not"
+                    + " enforce; correct them, or give --disable network-policy")
+        }
         guard let options else { return }
         let usual: [String] =
             network.apiServerNames + ["kubernetes", "localhost", "127.0.0.1", "::1"]
@@ -52,7 +57,7 @@ package struct ImportedSettings {
         let isEnabled: (KubernetesOptions.Component) -> Bool = options.kubernetes.isEnabled
         return Set(ReplacedPart.allCases).filter { part in
             switch part {
-            case .podNetwork: options.podNetwork != .cni
+            case .podNetwork, .chainedPlugins: options.podNetwork != .cni
             case .dns: isEnabled(.dns)
             case .proxy: isEnabled(.proxy)
             case .localStorage: isEnabled(.localStorage)

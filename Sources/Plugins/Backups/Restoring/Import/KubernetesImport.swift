@@ -114,6 +114,7 @@ package struct KubernetesImport {
             keys: try Self.readKeys(encryptionConfiguration ?? pki?.encryptionPath))
         conversion.keepsTokens = pki != nil
         if let options {
+            conversion.keepsNodes = true
             conversion.replacedParts = ImportedSettings.partsToReplace(under: options)
             conversion.keysAdvice =
                 "give --old-pki, with kube-apiserver's EncryptionConfiguration as"
@@ -133,7 +134,10 @@ package struct KubernetesImport {
         _ = try SnapshotFile.save(
             target.snapshot(clusterID: 0, createdMilliseconds: WallTime.nowMilliseconds()),
             to: snapshot)
-        try pki?.install(in: staging)
+        if let pki {
+            try pki.install(in: staging)
+            try Self.requireAuthority(of: staging, among: conversion.old.rootCAs)
+        }
         if let secretsKey { try staging.install(["secrets.keys": Bytes("\(secretsKey)\n".utf8)]) }
         let report = ImportReport(
             conversion: conversion, settings: settings,
@@ -143,6 +147,17 @@ package struct KubernetesImport {
         return Outcome(
             snapshot: snapshot, settings: settings, report: report.lines + ["note: " + start],
             unreadableCount: conversion.unreadableCount)
+    }
+
+    /// Throws if the keys are those of another cluster than the one whose pods trusted `bundle`.
+    private static func requireAuthority(of keys: DataDirectory, among bundle: String?) throws {
+        let trusted: [String] = CertificateFiles.certificates(in: bundle ?? "")
+        let own: [String] = CertificateFiles.certificates(
+            in: try Files.loadText(keys.pkiPath + "/api-ca.crt"))
+        guard !trusted.isEmpty, !own.contains(where: { trusted.contains($0) }) else { return }
+        throw HostError(
+            "--old-pki lacks the CA in the old cluster's ConfigMap kube-system/kube-root-ca.crt;"
+                + " give the folder of that cluster")
     }
 
     private static func readKeys(_ path: String?) throws(HostError) -> UpstreamKeys? {

@@ -10,6 +10,8 @@ package struct ClaimedVolume: Sendable {
 
     package var path: String
     package var origin: Origin
+    /// It has moved in as a `hostPath` volume, to which Kubernetes applies no `fsGroup`.
+    package var wasHostPath: Bool = false
 
     package init(path: String, origin: Origin) { (self.path, self.origin) = (path, origin) }
 }

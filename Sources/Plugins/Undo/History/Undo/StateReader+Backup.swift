@@ -185,11 +185,12 @@ extension StateReader {
                 volume.node == nil
                 ? placement.place(target.name, earlier: old.flatMap(NewVolume.node(of:)))
                 : nodes.first { $0.name == volume.node }
-            guard let node, let new = NewVolume(name: volume.name, on: node, policy: policy) else {
+            guard let node, var new = NewVolume(name: volume.name, on: node, policy: policy) else {
                 throw .refusal(
                     "no node can take \(target): it must be Ready and schedulable, and suit the "
                         + "node selector and the tolerations of the claim's pod")
             }
+            new.saved = old
             rewind.newVolumes[target] = new
             chosen[name] = .string(node.name)
         }

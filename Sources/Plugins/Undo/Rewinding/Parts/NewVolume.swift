@@ -9,6 +9,7 @@ package struct NewVolume: Sendable {
     static let folderKey: String = "martlet.io/local-storage-path"
     private static let nodeKey: String = "volume.kubernetes.io/selected-node"
     private static let originsKey: String = "martlet.io/moved-from"
+    private static let sourceKey: String = "martlet.io/former-source"
     private static let originsMax: Int = 100
     private static let provisionerKey: String = "pv.kubernetes.io/provisioned-by"
     private static let provisioner: String = "martlet.io/local-path"
@@ -20,6 +21,8 @@ package struct NewVolume: Sendable {
     private let policy: String
     /// Whether it has the very data of the volume that it replaces.
     package var isMove: Bool = false
+    /// The volume whose saved data it has, as the backup knows it.
+    package var saved: Object?
 
     /// Nil if the node keeps no local volumes.
     package init?(name: String, on node: Object, policy: String) {
@@ -61,6 +64,7 @@ package struct NewVolume: Sendable {
         ]
         volume.metadata.annotations["martlet.io/after-pods"] =
             pods.isEmpty ? nil : pods.map(\.uid).joined(separator: ",")
+        volume.metadata.annotations[Self.sourceKey] = (saved ?? old)?.annotation(Self.sourceKey)
         if isMove, let old, let source = Self.node(of: old) {
             let origins = Self.origins(of: old.json) + [(node: source, name: old.name)]
             volume.metadata.annotations[Self.originsKey] = origins.suffix(Self.originsMax)
