@@ -99,7 +99,8 @@ struct ImportReport {
             }
         }
         add(conversion.replaced[.chainedPlugins] ?? []) {
-            "what needs the CNI plugins \($0), which are left out, unless you give --pod-network cni"
+            "what needs the CNI plugins \($0), which are left out, unless you give"
+                + " --pod-network cni"
         }
         add(conversion.kept.keys.filter { $0 == "helmcharts.helm.cattle.io" }) {
             "changes to \($0); their releases stay, and `helm` upgrades them"
