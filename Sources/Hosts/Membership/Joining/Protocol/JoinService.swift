@@ -88,6 +88,7 @@ public final class JoinService: Sendable {
         let wanted: String? = hasAdmissionFile ? nil : document
         do {
             try await NIOThreadPool.singleton.runIfActive { [directory] in
+                // Reloaded: an earlier call may have changed it.
                 guard try directory.load().joined?.podSecurity != wanted else { return }
                 _ = try directory.updateHost { $0.podSecurity = wanted }
             }
