@@ -62,8 +62,7 @@ class OrderTests(unittest.TestCase):
             "get pod db-0 -ojsonpath={.status.conditions}"))
         self.record(999)
         self.assertEqual(self.kubectl("get pod db-0 -ojsonpath={.status.phase}"), "Pending")
-        pattern = ("" if slow == 2 else ".trash/*/") + old.name
-        [place] = wait_for("the old volume", lambda: list(old.parent.glob(pattern)))
+        [place] = wait_for("the old volume", lambda: list(old.parent.glob(f".trash/*/{old.name}")))
         (place / "linger").unlink()
         self.await_members(2)
         lock = json.loads(self.kubectl("get configmap lock -ojson"))
