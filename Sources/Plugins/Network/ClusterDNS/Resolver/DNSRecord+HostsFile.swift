@@ -17,7 +17,7 @@ extension DNSRecord {
             guard let listed = words.first.flatMap({ IPAddress(String($0)) }) else { continue }
             for word in words.dropFirst() {
                 guard let address: IPAddress = answer(listed, word.lowercased()),
-                    let name: DNSName = DNSName(String(word))?.lowercased
+                    let name = DNSName(String(word))?.lowercased
                 else { continue }
                 let record = DNSRecord(
                     name, address.isIPv6 ? .aaaa : .a, ttl: ttl, data: address.bytes)
