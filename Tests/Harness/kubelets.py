@@ -36,10 +36,10 @@ def sysctl_mounts(folder):
 
 
 def join_script(server, guest, **more):
-    """Prepares a hosts.Machine for a kubelet, as docs/reference/hosts.md says. Returns shell
+    """Prepares a hosts.Machine for a kubelet, as docs/guides/hosts.md says. Returns shell
     commands to run first, and the kubelet's command. Both belong in the script of `containerd`.
     `more` is added to the kubelet's settings."""
-    text = (ROOT / "docs/reference/hosts.md").read_text().split("## Add a kubelet")[1]
+    text = (ROOT / "docs/guides/hosts.md").read_text().split("## Add an upstream kubelet")[1]
     commands, settings = re.findall(r"(?s)```\w+\n(.*?)```", text)[:2]
     server.run("bash", "-ec", commands, timeout=120)
     home = guest.home

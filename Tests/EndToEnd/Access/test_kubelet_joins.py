@@ -1,4 +1,4 @@
-"""Upstream's kubelet joins with a bootstrap token, as docs/reference/hosts.md says."""
+"""Upstream's kubelet joins with a bootstrap token, as docs/guides/hosts.md says."""
 
 import base64
 import hashlib
