@@ -50,7 +50,9 @@ AREAS: dict[str, Area] = {
         "Plugins/Network/Addresses/ Programs/Server/Network/ "
         "Kubernetes/PluginKit/AddressRecords/ Kubernetes/PluginKit/NetworkBudget/ Support/CLDNS/ "
         "Kubernetes/PluginKit/NetworkFaults/ Kubernetes/PluginKit/KernelRoutes/"),
-    "ingress": Area("test_ingress", "Plugins/Network/Ingress Kubernetes/Model/GatewayKinds/"),
+    "ingress": Area(
+        "test_ingress",
+        "Plugins/Network/Ingress Kubernetes/Model/GatewayKinds/ Support/CBatchIO/"),
     "history": Area(
         "test_rewind",
         "Plugins/Undo/History/ Kubernetes/Pipeline/Journal/ Plugins/Undo/Rewinding/ "
