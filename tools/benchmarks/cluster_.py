@@ -17,7 +17,7 @@ from campaigns.drills.site import Site
 from campaigns.lived_in import parts
 from campaigns.lived_in.fixture import dismantle
 from cluster import KUBECTL, MARTLET, run
-from cluster_figures import Figures, at_rest, labelled, rows, share_lines
+from cluster_figures import Figures, Rest, at_rest, labelled, rows, share_lines
 from cluster_subject import MeteredHost, Subject
 from cluster_upstream import PROGRAMS, Upstream, UpstreamHost, versions
 from wear import own_file_system
@@ -50,6 +50,21 @@ def warm_page_cache() -> None:
             Path(path).read_bytes()
 
 
+def measure_rest(cluster: Subject, options: argparse.Namespace) -> Rest:
+    """Also prints the shares of the processes and of the files."""
+    cluster.site.pause(options.settle_seconds)
+    # The window's ends must not cut through a run of the CronJob, which starts each minute.
+    if not 15 <= time.time() % 60 <= 55:
+        cluster.site.pause((15 - time.time()) % 60)
+    run(["sync", "--file-system", cluster.host.disk])
+    with traced(cluster.host.disk) as writes:
+        rest = at_rest(cluster.host.meter().watch(options.rest_minutes, writes.collect))
+    cluster.verify()
+    print(*share_lines(rest), *charge_lines(writes.found, rest.gigabytes_a_day), sep="\n",
+          flush=True)
+    return rest
+
+
 def measure(side: str, options: argparse.Namespace) -> Figures:
     began = time.monotonic()
 
@@ -69,27 +84,22 @@ def measure(side: str, options: argparse.Namespace) -> Figures:
             cluster.verify()
         cluster.await_backup()
         note("aged")
-        cluster.site.pause(options.settle_seconds)
-        # The window's ends must not cut through a run of the CronJob, which starts each minute.
-        if not 15 <= time.time() % 60 <= 55:
-            cluster.site.pause((15 - time.time()) % 60)
-        run(["sync", "--file-system", cluster.host.disk])
-        with traced(cluster.host.disk) as writes:
-            rest = at_rest(cluster.host.meter().watch(options.rest_minutes, writes.collect))
-        cluster.verify()
+        rest = measure_rest(cluster, options)
+        note("that was at rest with the CronJob")
+        cluster.suspend_cron_job()
+        rest_without_cron_job = measure_rest(cluster, options)
+        note("that was at rest without the CronJob")
         rollout = cluster.roll_out(options.pods)
         cluster.verify()
         ledger = cluster.client.ledger
         note(f"all {len(ledger.transfers)} transfers and {len(ledger.files)} files are there")
-    print(*share_lines(rest), *charge_lines(writes.found, rest.gigabytes_a_day), sep="\n",
-          flush=True)
-    return Figures(first_answer, cluster.reboot_seconds, rollout, rest)
+    return Figures(first_answer, cluster.reboot_seconds, rollout, rest, rest_without_cron_job)
 
 
 def parse(arguments: list[str]) -> argparse.Namespace:
     parser = argparse.ArgumentParser(prog="tools/bench cluster", description=__doc__)
     parser.add_argument("--hours", type=int, default=24, help="of Lease renewals, for the aging")
-    parser.add_argument("--settle-seconds", type=int, default=45, help="before the rest")
+    parser.add_argument("--settle-seconds", type=int, default=45, help="before each rest")
     parser.add_argument("--rest-minutes", type=int, default=2)
     parser.add_argument("--pods", type=int, default=50, help="of the rollout")
     output = parser.add_mutually_exclusive_group()

@@ -57,6 +57,7 @@ class Figures:
     reboot_seconds: float
     rollout_seconds: float
     rest: Rest
+    rest_without_cron_job: Rest
 
 
 class Row(TypedDict):
@@ -113,7 +114,9 @@ def labelled(figures: Figures, pods: int) -> list[tuple[str, str, float]]:
             (f"rollout of {pods} pods", "s", figures.rollout_seconds),
             ("memory at rest", "MB", figures.rest.system.megabytes),
             ("CPU at rest", "% of a core", figures.rest.system.core_percent),
-            ("disk writes at rest", "GB a day", figures.rest.gigabytes_a_day)]
+            ("disk writes at rest, with a CronJob", "GB a day", figures.rest.gigabytes_a_day),
+            ("disk writes at rest, without it", "GB a day",
+             figures.rest_without_cron_job.gigabytes_a_day)]
 
 
 def rows(martlet: Figures, upstream: Figures, pods: int) -> list[Row]:

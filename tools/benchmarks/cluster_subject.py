@@ -82,6 +82,12 @@ class Subject(LivedIn):
         self.host.launch(self.host.usual)
         self.reboot_seconds = self.await_answer()
 
+    def suspend_cron_job(self) -> None:
+        """Returns when its last Job has ended."""
+        self.must("editor", """kubectl patch cronjob/visit -p '{"spec": {"suspend": true}}'""")
+        self.site.until("the CronJob's last Job does not end", lambda: require(not self.api(
+            "GET", "/apis/batch/v1/namespaces/shop/cronjobs/visit")["status"].get("active")))
+
     def roll_out(self, pods: int) -> float:
         """The seconds until a new Deployment has all its pods available."""
         labels = {"app": "many"}

@@ -1,5 +1,6 @@
 """tools/bench cluster: its arithmetic, its readings and its options."""
 
+import dataclasses
 import os
 import pathlib
 import random
@@ -57,10 +58,11 @@ class FigureTests(unittest.TestCase):
             self.assertGreaterEqual(min(shares), 0, seed)
 
     def test_rows(self):
-        table = rows(Figures(1, 2, 3.004, at_rest(SAMPLES)), Figures(4, 5, 6, at_rest(SAMPLES)), 7)
+        rests = at_rest(SAMPLES), dataclasses.replace(at_rest(SAMPLES), gigabytes_a_day=1.5)
+        table = rows(Figures(1, 2, 3.004, *rests), Figures(4, 5, 6, *rests), 7)
         self.assertEqual(
             table[2], {"figure": "rollout of 7 pods", "unit": "s", "martlet": 3, "upstream": 6})
-        self.assertEqual([row["upstream"] for row in table], [4, 5, 6, 60, 6, 8.64])
+        self.assertEqual([row["upstream"] for row in table], [4, 5, 6, 60, 6, 8.64, 1.5])
 
     def test_names(self):
         for line, name in {"/bin/etcd --name s1": "etcd", "/bin/martlet agent -v": "martlet agent",
