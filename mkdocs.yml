@@ -133,6 +133,7 @@ nav:
           - PERFORMANCE.md
           - performance/cluster.md
           - performance/real.md
+          - performance/features.md
           - performance/kubernetes.md
           - performance/store.md
           - performance/soak.md

@@ -1,49 +1,34 @@
 """Memory of a plan that creates many Deployments, and of one that rolls them all out."""
 
 import argparse
-import concurrent.futures
-import contextlib
 import json
 import os
-import pathlib
-import time
 
-import processes
 from api_client import Client
 from cluster import MARTLET, Cluster, run, wait_for
-from plan import deployment, fill
+from features_data import Object, manifest
+from features_meter import metered
+from features_site import ask, is_rolled_out
 
 
-def megabytes(pid: int, field: str) -> float:
-    for line in pathlib.Path(f"/proc/{pid}/status").read_text().splitlines():
-        if line.startswith(field + ":"):
-            return int(line.split()[1]) * 1024 / 1e6
-    raise ProcessLookupError(pid)
-
-
-def workers(server: int) -> list[int]:
-    return [pid for pid in processes.children(server) if "plan-worker" in processes.arguments(pid)]
+def deployment(number: int, replicas: int, image: str) -> Object:
+    labels = {"app": f"web-{number}"}
+    container = {"name": "web", "image": image, "resources": {"requests": {"cpu": "100m"}}}
+    return manifest("apps/v1", "Deployment", labels["app"], spec={
+        "replicas": replicas, "selector": {"matchLabels": labels},
+        "template": {"metadata": {"labels": labels}, "spec": {"containers": [container]}}})
 
 
 def measure(cluster: Cluster, title: str, manifests: dict[str, object], count: int) -> None:
-    server = cluster.pid("replica-1")
-    before = megabytes(server, "RssAnon")
-    worker, grown, start = 0.0, 0.0, time.monotonic()
-    with concurrent.futures.ThreadPoolExecutor() as pool:
-        plan = pool.submit(run, [MARTLET, "plan", "-o", "json", "-f", "-"],
-                           input=json.dumps(manifests), timeout=120, check=False,
-                           env={**os.environ, "KUBECONFIG": cluster.directory + "/kubeconfig"})
-        while not concurrent.futures.wait([plan], timeout=0.02).done:
-            # A thread or the worker may end between two reads.
-            with contextlib.suppress(OSError):
-                grown = max(grown, megabytes(server, "RssAnon") - before)
-                worker = max([worker, *(megabytes(pid, "VmHWM") for pid in workers(server))])
-    done = plan.result()
-    assert done.out, done.err
+    assert cluster.process
+    with metered([cluster.process.pid]) as cost:
+        done = run([MARTLET, "plan", "-o", "json", "-f", "-"], input=json.dumps(manifests),
+                   timeout=120, env={**os.environ, "KUBECONFIG": cluster.directory + "/kubeconfig"})
     report = json.loads(done.out)
-    assert report["settles"] and len(report["items"]) == count and worker, report["notes"]
-    print(f"plan that {title} {count} Deployments (target 400 MB for 1000): {worker:.0f} MB in its"
-          f" process, {grown:.0f} MB more in the server, {time.monotonic() - start:.1f} s")
+    assert report["settles"] and len(report["items"]) == count, report["notes"]
+    print(f"plan that {title} {count} Deployments (target 400 MB for 1000):"
+          f" {cost.server_added_mb:.0f} MB more in the server and the plan's process,"
+          f" {cost.wall_ms / 1000:.1f} s")
 
 
 def main(arguments: list[str]) -> int:
@@ -57,17 +42,15 @@ def main(arguments: list[str]) -> int:
         return {"apiVersion": "v1", "kind": "List",
                 "items": [deployment(number, replicas, image) for number in range(count)]}
 
-    cluster = Cluster(nodes=0, replicas=1, flags=["--runtime", "simulated"])
+    cluster = Cluster(nodes=count * replicas // 50 + 1, replicas=1,
+                      flags=["--runtime", "simulated"])
     try:
         cluster.up()
-        fill(cluster, count * replicas // 50 + 1, 0)
         measure(cluster, "creates", manifests("web:1"), count)
         api = Client(cluster, admin=True)
-        status, answer = api.ask("POST", "/martlet/v1/apply", manifests("web:1"))
-        assert status == 200, answer
+        ask(api, "POST", "/martlet/v1/apply", manifests("web:1"))
         wait_for("all pods", lambda: all(
-            item["status"].get("readyReplicas") == replicas
-            for item in api.ask("GET", "/apis/apps/v1/deployments")[1]["items"]), 600, 1)
+            map(is_rolled_out, ask(api, "GET", "/apis/apps/v1/deployments")["items"])), 600, 1)
         measure(cluster, "rolls out", manifests("web:2"), count)
     finally:
         cluster.close()

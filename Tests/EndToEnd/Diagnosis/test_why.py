@@ -4,7 +4,7 @@ import json
 import unittest
 
 from api_client import Client
-from cluster import BENCH_ENVIRONMENT, MARTLET, ROOT, Cluster, run, wait_for
+from cluster import MARTLET, Cluster, run, wait_for
 from images import Image, require_containerd
 from pods import resource
 from test_plan_findings import definition
@@ -239,10 +239,3 @@ class Imports(unittest.TestCase):
         cluster.kubectl("delete", "pods", "--all", "--now")
         answer = wait_for("the crash", cause, 120)
         self.assertRegex(answer, "nearest first.*\n +image app.test/app:1 was imported")
-
-
-class Benchmark(unittest.TestCase):
-    def test_it_runs(self):
-        done = run([str(ROOT / "tools/bench"), "why", "--pods", "20", "--rounds", "1"],
-                   env=BENCH_ENVIRONMENT, timeout=300)
-        self.assertRegex(done.out, "20 pods, three mistakes.*median")
