@@ -67,6 +67,14 @@ class DeltaTests(unittest.TestCase):
             last = entries[-1]["index"]
             self.assertEqual(self.logged(path, f"--index={last}"), entries[-1:])
 
+    def test_a_limit_only_cuts_the_log_short(self):
+        def lines(*flags):
+            return run([DUMP, f"{self.data}/replica-2", "log", "--json", *flags]).out.split("\n")
+
+        middle = self.logged(self.data / "replica-2")[UPDATES // 2]["index"]
+        for flags in [], [f"--index={middle}.."], ["--key=/key"], ["--type=transaction"]:
+            self.assertEqual(lines("--limit=15", *flags), [*lines(*flags)[:15], ""], flags)
+
     def test_a_restore_reaches_each_revision(self):
         for revision in list(self.values)[1::13]:
             target = f"{self.cluster.scratch}/at-{revision}"

@@ -135,11 +135,13 @@ struct ObjectsReport {
     /// Names the resources of kube-apiserver that Martlet lacks.
     private func noteOthers(than known: [ObjectType]) throws {
         var others: Set<String> = []
-        try source.keys(.prefix(Bytes("/registry/".utf8)), revision: revision) { found in
-            guard !known.contains(where: { found.key.hasPrefix($0.prefix) }) else { return }
-            let owner: ArraySlice<UInt8>? = found.key.split(separator: 0x2f).dropLast().last
-            if let namespace, owner?.elementsEqual(namespace.utf8) != true { return }
-            others.insert(Bytes(found.key.dropFirst(10).prefix { $0 != 0x2f }).readable)
+        let registry: KeyRange = .prefix(Bytes("/registry/".utf8))
+        for gap in registry.parts(outside: known.map(\.prefix)) {
+            try source.keys(gap, revision: revision) { found in
+                let owner: ArraySlice<UInt8>? = found.key.split(separator: 0x2f).dropLast().last
+                if let namespace, owner?.elementsEqual(namespace.utf8) != true { return }
+                others.insert(Bytes(found.key.dropFirst(10).prefix { $0 != 0x2f }).readable)
+            }
         }
         others.subtract(["ranges", "masterleases", "peerserverleases", "health"])
         for name in others.sorted() {

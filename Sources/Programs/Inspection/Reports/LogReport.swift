@@ -80,9 +80,14 @@ struct LogReport {
     private func entries() throws -> (AnySequence<(Described, Puts)>, UInt64, isDamaged: Bool) {
         func described(_ entries: [Entry], snapshots: String) -> AnySequence<(Described, Puts)> {
             var wanted: [Entry] = entries.filter { filter.range.contains($0.index) }
+            if filter.term == nil, filter.type == nil, filter.key == nil {
+                wanted = Array(wanted.prefix(filter.limit))
+            }
             let buildsValues: Bool =
                 values != nil && wanted.contains { Command.omittedBytes(of: $0.payload) > 0 }
-            if buildsValues { wanted = entries.filter { $0.index <= filter.range.upperBound } }
+            if buildsValues, let last: UInt64 = wanted.map(\.index).max() {
+                wanted = entries.filter { $0.index <= last }
+            }
             let logged = LoggedValues(
                 buildsValues ? wanted : [], key: filter.key,
                 snapshots: Source.files(in: snapshots, suffix: ".snapshot"),
