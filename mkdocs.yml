@@ -168,5 +168,9 @@ nav:
           - internals/stalls.md
           - internals/why.md
           - internals/namespace-pause.md
+          - internals/access.md
+          - internals/notes.md
+          - internals/hosts.md
+          - internals/backups.md
           - internals/streams.md
           - internals/network.md
