@@ -255,3 +255,9 @@ public final class KeyspaceStore: Store {
         done(.success(()))
     }
 }
+
+extension KeyspaceStore: ChangeIndex {
+    package func changes(_ request: ChangeRequest, _ done: @escaping Completion<[KeyChange]?>) {
+        done(keyspace.changes(request))
+    }
+}

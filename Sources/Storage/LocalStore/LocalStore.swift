@@ -288,3 +288,11 @@ public struct LocalStore: Store {
         }
     }
 }
+
+extension LocalStore: ChangeIndex {
+    package func changes(_ request: ChangeRequest, _ done: @escaping Completion<[KeyChange]?>) {
+        read(
+            isSerializable: true, on: nil, { $0.refusalOfRoot },
+            { result in done(result.flatMap { $0.changes(request) }) })
+    }
+}
