@@ -32,6 +32,8 @@ extension APIServer {
         call.volumeBackups = options.volumeBackups
         call.nodeQueries = tunnels
         call.recentPast = recentPast
+        call.index = historyIndex
+        call.memory = options.memory
         var response = APIResponse(
             body: try await call.respond(
                 method: request.head.method, path: info.path, body: request.body

@@ -43,6 +43,10 @@ public final class APIServer: Sendable {
         public var planner: Planner?
         /// Without it, the preview of an undo knows no backup.
         package var volumeBackups: VolumeBackup.Lister?
+        /// Lets a question about a part of the history read only that part. etcd has none.
+        package var changeIndex: (any ChangeIndex)?
+        /// The process's memory for requests and answers, from which an undo takes its own.
+        package var memory: MemoryBudget?
         /// Without it, aggregated APIs see every request as anonymous.
         public var frontProxy: FrontProxy?
         /// Without them, logs and streams reach only Martlet's agents.
@@ -99,6 +103,7 @@ public final class APIServer: Sendable {
     let flowControl: FlowControl = FlowControl()
     let historyTurns: TenantTurns = TenantTurns()
     let recentPast: RecentPast
+    let historyIndex: HistoryIndex?
     /// By `apis/GROUP/VERSION`.
     let aggregated: Locked<[String: AggregatedRoute]> = Locked([:])
     /// Also for the other writers in this process.
@@ -140,6 +145,7 @@ public final class APIServer: Sendable {
         customKinds = CustomKindCatalog(cache: cache, backends: backends, log: options.log)
         health = HealthChecks(store: store)
         recentPast = RecentPast(store, now: options.historyClock)
+        historyIndex = options.changeIndex.map { HistoryIndex($0) }
         documents = Documents()
     }
 

@@ -25,6 +25,10 @@ public struct HistoryRequest: Sendable {
     package var volumeBackups: VolumeBackup.Lister?
     /// A server shares one among its requests.
     package var recentPast: RecentPast
+    /// Without it, a question about a part of the cluster reads as much as one about the whole.
+    package var index: HistoryIndex?
+    /// Without it, only the fixed limits bound an undo.
+    package var memory: MemoryBudget?
     let query: HistoryQuery
 
     /// What `martlet changes` calls the writes of a `Rewind`.
@@ -83,10 +87,10 @@ public struct HistoryRequest: Sendable {
     private func call(_ name: String, _ body: Bytes) async throws(APIError) -> JSON {
         switch name {
         case "history": return try await history()
-        case "diff": return try await diff(try await Past(store))
-        case "deleted": return try await deleted(try await Past(store))
-        case "revision": return try await revision(try await Past(store))
-        case "changes": return try await changes(try await Past(store))
+        case "diff": return try await diff(try await openPast())
+        case "deleted": return try await deleted(try await openPast())
+        case "revision": return try await revision(try await openPast())
+        case "changes": return try await changes(try await openPast())
         case "why": return try await why()
         case "rewind": return try await rewind()
         case "undo": return try await undo()
@@ -100,11 +104,13 @@ public struct HistoryRequest: Sendable {
             return try await named.move(body)
         case "apply": return try await apply(try Manifests.parse(body))
         case "plan": return try await plan(try Manifests.parse(body))
-        case "export": return try await export(try await Past(store))
+        case "export": return try await export(try await openPast())
         case "parse": return ["items": .array(try Manifests.parse(body))]
         default: throw .unknownPath
         }
     }
+
+    func openPast() async throws(APIError) -> Past { try await Past(store, index: index) }
 
     func session(_ command: String) -> JournalEntry.Session {
         JournalEntry.Session(name: String(id), command: "martlet " + command)

@@ -13,8 +13,12 @@ struct Past: Sendable {
     /// The reason of the error for a value that cannot be decoded. Its message names the key.
     static let unreadable: String = "StorageReadError"
     private static let largeEntryBytesMax: Int = 4 << 20
+    /// etcd allows 128 operations in a transaction.
+    private static let keysPerRead: Int = 100
 
     let store: any Store
+    /// Without it, a search of the history reads that of the whole cluster.
+    let index: HistoryIndex?
     private(set) var oldest: Int64 = 1
     private(set) var newest: Int64 = 0
     /// Whether revisions before `oldest` are retained but hidden.
@@ -22,8 +26,8 @@ struct Past: Sendable {
     /// By revision. Each object of a large commit asks for its entry, which is as large.
     private let largeEntries: Locked<(all: [Int64: JournalEntry], bytes: Int)> = Locked(([:], 0))
 
-    init(_ store: any Store) async throws(APIError) {
-        self.store = store
+    init(_ store: any Store, index: HistoryIndex? = nil) async throws(APIError) {
+        (self.store, self.index) = (store, index)
         var probe = RangeRequest(.key(JournalEntry.key))
         probe.countOnly = true
         newest = try await range(probe).revision
@@ -92,6 +96,32 @@ struct Past: Sendable {
         return found
     }
 
+    /// The first keys of a range, without their values.
+    func keys(in keys: KeyRange, at revision: Int64, limit: Int64) async throws(APIError) -> [Bytes]
+    {
+        var request = RangeRequest(keys, limit: limit, revision: revision)
+        (request.keysOnly, request.skipsCount) = (true, true)
+        return try await range(request).keyValues.map(\.key)
+    }
+
+    /// Those of the keys that exist at the revision.
+    func existing(_ keys: [Bytes], at revision: Int64) async throws(APIError) -> Set<Bytes> {
+        var found: Set<Bytes> = []
+        for start in stride(from: 0, to: keys.count, by: Self.keysPerRead) {
+            let reads: [Operation] = keys[start...].prefix(Self.keysPerRead).map { key in
+                var request = RangeRequest(.key(key), revision: revision)
+                (request.keysOnly, request.isSerializable) = (true, isLocal)
+                return .range(request)
+            }
+            let all: TransactionResponse
+            do { all = try await store.transaction(TransactionRequest(success: reads)) } catch {
+                throw APIError(error)
+            }
+            for case .range(let one) in all.responses { found.formUnion(one.keyValues.map(\.key)) }
+        }
+        return found
+    }
+
     /// Visits a range in key order, and holds one page of it at a time.
     func scan(_ whole: RangeRequest, _ visit: (KeyValue) throws(APIError) -> Void)
         async throws(APIError)
@@ -107,19 +137,21 @@ struct Past: Sendable {
     /// The present objects of a kind in a namespace or, for an empty name, in the cluster.
     /// A value that cannot be decoded is an error, unless `maySkip` accepts it.
     func objects(
-        _ kind: ResourceKind, in namespace: String,
+        _ kind: ResourceKind, in namespace: String, heldIn memory: UndoMemory? = nil,
         where isWanted: (Object) -> Bool = { _ in true },
         maySkip: (KeyValue) -> Bool = { _ in false }
     ) async throws(APIError) -> [Object] {
         let request = RangeRequest(kind.prefix(namespace: namespace), revision: newest)
         var found: [Object] = []
         try await scan(request) { (value: KeyValue) throws(APIError) in
-            do throws(APIError) {
-                guard let object: Object = try Self.decode(value, kind) else { return }
-                if isWanted(object) { found.append(object) }
-            } catch {
+            let object: Object?
+            do throws(APIError) { object = try Self.decode(value, kind) } catch {
                 guard maySkip(value) else { throw error }
+                return
             }
+            guard let object, isWanted(object) else { return }
+            try memory?.hold(object)
+            found.append(object)
         }
         return found
     }
@@ -156,15 +188,25 @@ struct Past: Sendable {
             guard let name: String = ObjectName(key: value.key)?.name, !known.contains(name) else {
                 continue
             }
-            let plural = String(name.prefix { $0 != "." })
-            let group = String(name.dropFirst(plural.count + 1))
-            let folder: String = "/registry/\(group)/\(plural)/\(namespace)"
+            let (plural, group) = Self.parts(ofDefinition: name)
+            let folder: String = Self.folder(ofDefinition: name) + namespace
             let prefix = Bytes((namespace.isEmpty ? folder : folder + "/").utf8)
             guard try await count(.prefix(prefix), at: revision) > 0 else { continue }
             lost.append(
                 AccessRequest(verb: "list", group: group, resource: plural, namespace: namespace))
         }
         return lost
+    }
+
+    /// What the keys of its custom resources start with.
+    static func folder(ofDefinition name: String) -> String {
+        let (plural, group) = parts(ofDefinition: name)
+        return "/registry/\(group)/\(plural)/"
+    }
+
+    private static func parts(ofDefinition name: String) -> (plural: String, group: String) {
+        let plural = String(name.prefix { $0 != "." })
+        return (plural, String(name.dropFirst(plural.count + 1)))
     }
 
     static func note(lost kind: AccessRequest) -> String {

@@ -13,6 +13,11 @@ struct SizeBudget {
 
     var isSpent: Bool { bytes <= 0 || values <= 0 }
 
+    /// The same budget, but no larger than this. A decoded value takes about 32 bytes.
+    func limited(toBytes limit: Int) -> SizeBudget {
+        SizeBudget(bytes: min(bytes, limit), values: min(values, limit / 32))
+    }
+
     mutating func charge(_ json: JSON) {
         bytes -= json.bytes().count
         values -= Extent(json).nodes

@@ -21,6 +21,7 @@ final class StagedCommit {
     private let request: HistoryRequest
     private let options: WriteOptions
     let session: AdmissionSession
+    /// A dry run keeps none, because each has an encoded copy of its object.
     private var writes: [AdmittedWrite] = []
     private(set) var changes: [ObjectChange] = []
     private(set) var revision: Int64 = 0
@@ -179,7 +180,7 @@ final class StagedCommit {
         where key.hasSuffix(suffix) && !session.admissionOverrides.isEmpty {
             notes.append("the webhook \(key.dropLast(suffix.count)) fails, and is passed over")
         }
-        writes.append(write)
+        if !options.isDryRun { writes.append(write) }
         result = write.object.json
         let after: Object? = verb == "delete" ? nil : try await write.object.presented(as: new.kind)
         changes.append(ObjectChange(subject: name, before: old, after: after))
@@ -199,7 +200,7 @@ final class StagedCommit {
 
     /// False if something that was read has changed since.
     func commit() async throws(APIError) -> Bool {
-        guard !options.isDryRun, writes.contains(where: { $0.mutation != nil }) else { return true }
+        guard writes.contains(where: { $0.mutation != nil }) else { return true }
         let response = try await request.pipeline.commit(
             staged: writes, options, session, extra: extra)
         guard case .committed(let first, let last) = response else { return false }
@@ -212,11 +213,13 @@ final class StagedCommit {
         return true
     }
 
-    func json(showsSecrets: Bool, withItems: Bool = true) -> JSON {
+    func json(showsSecrets: Bool, withItems: Bool = true, within limit: SizeBudget = .answer)
+        -> JSON
+    {
         var seen: Set<String> = []
         var texts: [String] = (notes + session.warnings).filter { seen.insert($0).inserted }
         var items: [JSON] = []
-        var budget: SizeBudget = .answer
+        var budget: SizeBudget = limit
         var detailed: Int = 0
         for change in changes where withItems {
             let isShown: Bool = !budget.isSpent && !entailed.contains(change.subject)

@@ -29,6 +29,11 @@ package struct DiagnosisView: Sendable {
     /// By kind, namespace and name.
     private var objects: [ResourceKind: [String: [String: Object]]] = [:]
     private var loaded: Set<ObjectID> = []
+    /// The kinds that count as loaded although only parts are, each with the objects and lists
+    /// that have been read.
+    private var deferred: [ResourceKind: Set<ObjectID>] = [:]
+    /// What else of those kinds has been asked for, of this view or of a copy.
+    private let missed: Locked<Set<ObjectID>> = Locked([])
 
     /// A view in which nothing is loaded.
     package init(now: WallTime) { self.now = now }
@@ -59,11 +64,16 @@ package struct DiagnosisView: Sendable {
     package mutating func remove(_ id: ObjectID) { objects[id.kind]?[id.namespace]?[id.name] = nil }
 
     /// Nil if the object is absent or not loaded.
-    package subscript(id: ObjectID) -> Object? { objects[id.kind]?[id.namespace]?[id.name] }
+    package subscript(id: ObjectID) -> Object? {
+        let found: Object? = objects[id.kind]?[id.namespace]?[id.name]
+        if found == nil, !id.name.isEmpty { ask(for: id) }
+        return found
+    }
 
     /// Whether the view has all objects of the kind in the namespace, or else in the cluster.
     package func isLoaded(_ kind: ResourceKind, in namespace: String = "") -> Bool {
         loaded.contains(ObjectID(kind)) || loaded.contains(ObjectID(kind, namespace))
+            || defers(kind)
     }
 
     /// Whether the object is known not to exist.
@@ -73,6 +83,12 @@ package struct DiagnosisView: Sendable {
 
     /// The objects of a kind that the view has, by namespace and name.
     package func all(_ kind: ResourceKind, in namespace: String? = nil) -> [Object] {
+        ask(for: ObjectID(kind, namespace ?? ""))
+        return atHand(kind, in: namespace)
+    }
+
+    /// The same, for a rule that examines each object by itself and so can do without the others.
+    package func atHand(_ kind: ResourceKind, in namespace: String? = nil) -> [Object] {
         guard let spaces = objects[ObjectID(kind).kind] else { return [] }
         return (namespace.map { [$0] } ?? spaces.keys.sorted()).flatMap { space -> [Object] in
             let named = spaces[space] ?? [:]
@@ -80,7 +96,7 @@ package struct DiagnosisView: Sendable {
         }
     }
 
-    func count(_ kind: ResourceKind, in namespace: String?) -> Int {
+    package func count(_ kind: ResourceKind, in namespace: String?) -> Int {
         let spaces: [String: [String: Object]] = objects[ObjectID(kind).kind] ?? [:]
         return namespace.map { spaces[$0]?.count ?? 0 } ?? spaces.values.reduce(0) { $0 + $1.count }
     }
@@ -104,5 +120,51 @@ package struct DiagnosisView: Sendable {
     package static func reads(event: Object) -> Bool {
         let event = CoreV1.Event(event)
         return event.type == "Warning" || event.reason == "Killing"
+    }
+}
+
+/// A view of one namespace need not have the rest of a kind. It answers as if there were no more,
+/// and notes each such question. Conclusions hold once the missed objects have proved to be absent.
+extension DiagnosisView {
+    package mutating func startDeferring(_ kind: ResourceKind) { deferred[kind] = [] }
+
+    /// The kind then counts as not loaded.
+    package mutating func stopDeferring(_ kind: ResourceKind) { deferred[kind] = nil }
+
+    package func defers(_ kind: ResourceKind) -> Bool {
+        !deferred.isEmpty && deferred[ObjectID(kind).kind] != nil
+    }
+
+    /// Whether the object or list is of a deferred kind, and has not been read.
+    package func mayLack(_ id: ObjectID) -> Bool {
+        guard let read: Set<ObjectID> = deferred[id.kind] else { return false }
+        return !read.contains(id) && !read.contains(id.list)
+    }
+
+    /// Records that the view has all that exists of these objects and lists.
+    package mutating func noteRead(_ ids: [ObjectID]) {
+        for id in ids { deferred[id.kind]?.insert(id) }
+    }
+
+    /// The objects and lists that were asked for in vain since the last call.
+    package func takeMissed() -> [ObjectID] {
+        missed.withLock { exchange(&$0, with: []) }.filter(mayLack)
+    }
+
+    /// Asks for what most examinations need, which spares them a second run.
+    package func askForReferences() {
+        var ids: [ObjectID] = all(.pod).map { ObjectID(.node, "", CoreV1.Pod($0).spec.nodeName) }
+        ids += all(.persistentVolumeClaim).map {
+            ObjectID(.persistentVolume, "", CoreV1.PersistentVolumeClaim($0).spec.volumeName)
+        }
+        for object in all(.mutatingWebhookConfiguration) + all(.validatingWebhookConfiguration) {
+            ids += AdmissionRegistrationV1.ValidatingWebhookConfiguration(object).webhooks
+                .map(\.clientConfig.service).map { ObjectID(.service, $0.namespace, $0.name) }
+        }
+        for id in ids { _ = self[id] }
+    }
+
+    private func ask(for id: ObjectID) {
+        if !deferred.isEmpty, mayLack(id) { missed.withLock { _ = $0.insert(id) } }
     }
 }

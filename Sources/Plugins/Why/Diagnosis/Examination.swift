@@ -219,10 +219,14 @@ final class Examination {
     /// Changes what a finding has beyond its `id`.
     func amend(_ handle: Handle, _ change: (inout Finding) -> Void) { change(&found[handle]) }
 
-    func firstFinding(about object: ObjectID) -> Handle? { firsts[object] }
+    func firstFinding(about object: ObjectID) -> Handle? {
+        // An object that the view has deferred may have one.
+        if view.defers(object.kind) { _ = view[object] }
+        return firsts[object]
+    }
 
     /// The objects of a kind that are not on their way out.
-    func living(_ kind: ResourceKind) -> [Object] { view.all(kind).filter(view.isStaying) }
+    func living(_ kind: ResourceKind) -> [Object] { view.atHand(kind).filter(view.isStaying) }
 
     /// False for an unknown time.
     func hasPassed(_ seconds: Int64, since start: WallTime?) -> Bool {

@@ -148,7 +148,7 @@ extension DiagnosisView {
             }
         }
         var seen: Set<String> = []
-        for service in all(.service) {
+        for service in atHand(.service) {
             let labels = CoreV1.Service(service).spec.selector
             guard !labels.isEmpty else { continue }
             for pod in ready.select(LabelSelector(equalTo: labels), in: service.namespace)

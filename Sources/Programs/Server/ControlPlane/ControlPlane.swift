@@ -32,8 +32,9 @@ struct ControlPlane {
     let settings: ServerSettings
     var limits = HTTPLimits()
     var snapshotFolder: String?
-    /// Nil on an external etcd.
+    /// These two are nil on an external etcd.
     var admin: (any StoreAdmin)?
+    var changeIndex: (any ChangeIndex)?
     var isOutOfService: @Sendable () -> Bool = { false }
     /// Those of the replica and its upkeep; none on an external etcd.
     var storeMetrics: [any MetricSource] = []
@@ -64,6 +65,8 @@ struct ControlPlane {
         options.planner = PlanProcess.planner(
             serviceRange: options.serviceRange, options.admission, kubernetes)
         options.volumeBackups = volumeBackups
+        options.changeIndex = changeIndex
+        options.memory = limits.budget ?? MemoryBudget(limitBytes: MemoryLimit.budgetBytes)
         let keys: TokenKeyRing = try AccessKeys(directory: directory).tokenKeys()
         options.tokenKey = keys.signing
         options.tokenTrust = TokenTrust(issuers: network.issuers, keys: keys.others)

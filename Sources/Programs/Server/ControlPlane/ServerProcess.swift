@@ -73,7 +73,7 @@ package struct ServerProcess {
                 plane = try await ControlPlane(
                     hostFiles: hostFiles, replica: replica, store: store, log: log,
                     kubernetes: kubernetes, settings: settings, limits: limits,
-                    snapshotFolder: snapshots.folder, admin: admin,
+                    snapshotFolder: snapshots.folder, admin: admin, changeIndex: store,
                     isOutOfService: { running.isOutOfService },
                     storeMetrics: [
                         running,

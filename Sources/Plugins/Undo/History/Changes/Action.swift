@@ -20,6 +20,9 @@ struct Action: Sendable {
             // Helm writes its records as `Helm` and the objects as `helm`.
             manager = session == nil ? author.manager.lowercased() : ""
         }
+
+        /// Whether it is known to make actions of several commits.
+        var hasRuns: Bool { session != nil || manager.contains("helm") }
     }
 
     /// Oldest first, and never empty.

@@ -27,6 +27,8 @@ struct ClientWrite: Sendable {
     let hooks: HelmHooks?
     /// The object's `generateName`.
     let namePrefix: String?
+    /// Whether it can be part of a run of Helm, whatever its client calls itself.
+    let mayJoinHelmRun: Bool
 
     var startsHelmRun: Bool { hooks != nil }
     var isByHelm: Bool { record != nil || author.manager.lowercased().contains("helm") }
@@ -61,6 +63,7 @@ struct ClientWrite: Sendable {
         let starts: Bool = record?.verb != nil && record?.status != earlier
         hooks = starts ? HelmHooks(record: object) : nil
         namePrefix = MetaV1.ObjectMeta(object.metadata).generateName.ifPresent
+        mayJoinHelmRun = release != nil || object.annotation("helm.sh/hook") != nil
     }
 }
 

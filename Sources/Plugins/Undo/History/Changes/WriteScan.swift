@@ -13,6 +13,8 @@ struct WriteScan {
     private static let writesMax: Int = 50_000
     /// A longer run of other commits is skipped with a new watch.
     private static let gapMax: Int64 = 8
+    /// A scan of the journal passes about so many revisions in the time of one entry's lookup.
+    private static let revisionsPerLookup: Int64 = 4
 
     private struct Commit {
         let start: Int64
@@ -33,6 +35,8 @@ struct WriteScan {
     private(set) var position: Int64
     /// With this, only the newest of a program's repeated writes are read.
     var repeats: RepeatFilter?
+    /// With these ascending revisions, only the commits that hold one of them are read.
+    var wanted: [Int64]?
 
     /// An empty namespace, or no client, stands for all.
     init(_ past: Past, from revision: Int64, namespace: String = "", client: Action.Client? = nil) {
@@ -47,9 +51,13 @@ struct WriteScan {
     var isSpent: Bool { max(bytes, unpackedBytes) > Self.bytesMax || count > Self.writesMax }
 
     /// Reads one more stretch towards `floor`. False if that is reached or the budget is spent.
+    /// The floor must not sink from one call to the next, unless the scan is of everything.
     mutating func advance(to floor: Int64) async throws(APIError) -> Bool {
         let low: Int64 = max(floor, past.oldest, position - width)
         guard low < position, !isSpent else { return false }
+        if windows.isEmpty, wanted == nil {
+            wanted = try await findWanted(after: max(floor, past.oldest))
+        }
         let before: Int = bytes
         let commits: [Commit] = try await commits(after: low)
         guard let found: [ClientWrite] = try await read(commits) else { return false }
@@ -60,26 +68,26 @@ struct WriteScan {
         return true
     }
 
-    /// The journal's values up to `position`, oldest first. Heartbeats, which are most of a large
-    /// cluster's history, have none.
+    /// The revisions of the namespace's changes or else the client's commits, if they are known.
+    private func findWanted(after low: Int64) async throws(APIError) -> [Int64]? {
+        guard namespace.isEmpty else {
+            return try await past.changes(in: [namespace], after: low, through: position)?
+                .map(\.revision)
+        }
+        guard let hash: Int = client?.hashValue else { return nil }
+        return try await past.index?.commits(after: low, through: position, past).all
+            .filter { $0.client == hash }.map(\.revisions.lowerBound)
+    }
+
+    /// The journal's values up to `position`, oldest first, or at least the wanted ones.
     private func journal(after low: Int64) async throws(APIError) -> [KeyValue] {
-        do throws(StoreError) {
-            if past.isLocal,
-                let few: [KeyValue] = try await past.store.rareVersions(
-                    of: JournalEntry.key, after: low, through: position)
-            {
-                return few
+        if let wanted {
+            let count: Int = wanted.count(below: position + 1) - wanted.count(below: low + 1)
+            if count <= (position - low) / Self.revisionsPerLookup {
+                return try await past.journal(after: low, through: position, around: wanted)
             }
-        } catch {
-            guard error.code == .compacted else { throw APIError(error) }
         }
-        let last: Int64 = try await past.value(JournalEntry.key, at: position)?.modRevision ?? 0
-        var values: [KeyValue] = []
-        let reader = EventReader(past, .key(JournalEntry.key), after: low, wantsPrevious: false)
-        while let event: Event = try await reader.next(through: last) {
-            values.append(event.keyValue)
-        }
-        return values
+        return try await past.journal(after: low, through: position)
     }
 
     private mutating func commits(after low: Int64) async throws(APIError) -> [Commit] {
@@ -88,14 +96,14 @@ struct WriteScan {
             let entry = repeats == nil ? JournalEntry(stored.value) : repeats?.entry(stored.value)
             // What programs repeat all day must not keep a search from reaching the actions.
             guard let entry, entry.client?.nature != .upkeep else { continue }
-            bytes += stored.value.count
-            guard let author = entry.client,
-                !author.isComponent, client ?? Action.Client(author) == Action.Client(author)
-            else { continue }
             // On etcd the entry shares a revision with the first writes.
             let start: Int64 = stored.modRevision
             let length: Int64 = max(entry.count, 1) - (past.store.commitsWhole ? 0 : 1)
             let end: Int64 = start + min(length, past.newest - start)
+            guard wanted?.hasOne(in: start...max(start, end)) != false else { continue }
+            bytes += stored.value.count
+            guard let author = entry.actor, client ?? Action.Client(author) == Action.Client(author)
+            else { continue }
             found.append(Commit(start: start, end: end, entry: entry))
         }
         return found.reversed()
@@ -149,8 +157,15 @@ extension Past {
             revision - found.modRevision <= entry.count
         else { return nil }
         let client = Action.Client(author)
-        let waits: Bool = client.session != nil || client.manager.contains("helm")
-        let margin: Int64 = waits ? Action.longPauseSeconds : 60
+        if index != nil, !client.hasRuns {
+            var scan = WriteScan(self, from: found.modRevision)
+            _ = try await scan.advance(to: found.modRevision - 1)
+            // Without a session, only a run of Helm links one commit to another.
+            if !scan.writes.isEmpty, !scan.writes.contains(where: \.mayJoinHelmRun) {
+                return Action.group(scan.writes).first
+            }
+        }
+        let margin: Int64 = client.hasRuns ? Action.longPauseSeconds : 60
         var (first, last): (WallTime, WallTime) = (entry.time, entry.time)
         var searched: ClosedRange<Int64>?
         var action: Action?

@@ -11,7 +11,7 @@ extension HistoryRequest {
         // A duration is counted from the first attempt.
         var base: Int64?
         for _ in 0..<StagedCommit.attemptsMax {
-            let past = try await Past(store)
+            let past = try await openPast()
             let reader = try StateReader(self, past)
             var action: Action?
             if let change {
@@ -53,6 +53,9 @@ extension HistoryRequest {
         // A restore or a move brings the data along.
         let warnings: [String] =
             undoCommand == "undo" ? try await DataWarnings(reader, outcome).sentences() : []
+        try reader.memory.hold(
+            bytes: UndoWriter.memoryBytes(
+                for: outcome.writes, isOneCommit: reader.rewind.isOneCommit))
         var writer = try await UndoWriter(self, reader.past, outcome)
         writer.operation = fence.map { ($0, reader.receipt(of: outcome)) }
         let written: StagedCommit? = try await writer.write(
@@ -69,7 +72,7 @@ extension HistoryRequest {
         }
         var restarts: [JSON]?
         if checks { restarts = await check(commit, outcome, reader) }
-        var result: JSON = commit.json(showsSecrets: showsSecrets)
+        var result: JSON = commit.json(showsSecrets: showsSecrets, within: reader.memory.answer)
         result["plan"] = .string(outcome.fingerprint)
         result["consequences"] = .array((warnings + outcome.consequences).map(JSON.string))
         result["dataWarnings"] = .array(warnings.map(JSON.string))

@@ -15,7 +15,7 @@ extension HistoryRequest {
         let subject: ObjectName = try query.subject()
         try await caller.requireRead("get", subject)
         for _ in 0..<StagedCommit.attemptsMax {
-            let whole = try await Past(store)
+            let whole = try await openPast()
             let past: Past = try await caller.visible(whole, for: subject.access("get"))
             let reader = try StateReader(self, whole)
             if let current: Object = try await past.object(subject, at: past.newest) {

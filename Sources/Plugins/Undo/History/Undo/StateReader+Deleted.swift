@@ -45,7 +45,6 @@ extension StateReader {
             subject.now == nil && subject.then != nil && !rewind.excludes(subject.name)
         }
         guard let base: Int64 = rewind.subjects.filter(isGone).map(\.revision).min() else { return }
-        _ = try await removals.all(after: base)
         // By namespace, the last revision before its deletion. A namespace precedes its contents.
         var closings: [String: Int64] = [:]
         var cleanups: [Cleanup] = []
@@ -148,7 +147,8 @@ extension StateReader {
             !subject.programs.isEmpty || name.kind.custom != nil || name.kind == .job
                 || LeaderLock.isIn(last)
         else { return }
-        for object in [last] + subject.edits.map(\.after) { try Self.hold(object, in: &budget) }
+        for object in [last] + subject.edits.map(\.after) { try Self.charge(object, to: &budget) }
+        try memory.hold(last)
         subject.last = last
     }
 
@@ -176,16 +176,17 @@ extension StateReader {
     )
         async throws(APIError)
     {
+        guard !cleanups.isEmpty || rewound != nil && !includesPrograms else { return }
         let homes: Set<String> = Set(rewind.subjects.map(\.name.home))
         let places = Dictionary(rewind.subjects.enumerated().map { ($1.name, $0) }) { $1 }
-        let all = try await removals.all(after: base).sorted { isOrderedBefore($0.key, $1.key) }
-        for (key, lives) in all {
-            guard let life: Removals.Life = lives.last, life.end > base,
-                let name: ObjectName = try await kinds.name(of: key, at: base),
+        for key in try await removals.keys(in: homes, after: base) {
+            guard let name: ObjectName = try await kinds.name(of: key, at: base),
                 name.kind.isNamespaced, homes.contains(name.namespace),
                 Rewind.keepsOwned(name.kind),
                 name.kind != .job
             else { continue }
+            let lives: [Removals.Life] = try await removals.of(key, after: base)
+            guard let life: Removals.Life = lives.last else { continue }
             var isNewer: Bool = false
             if let rewound, !includesPrograms, life.start > base, !has(name),
                 rewound.isEmpty || rewound == name.namespace

@@ -15,14 +15,20 @@ extension StateReader {
         let searched =
             releases.isEmpty
             ? Kinds.all.filter { !$0.isNamespaced } : try await allKinds(in: "", at: base)
+        let owned: [ResourceKind] = searched.filter { $0 != .node && Rewind.keepsOwned($0) }
+        let changes: [KeyChange]? = try await past.index?.changes(
+            in: owned.map { $0.prefix() }, after: base, through: past.newest)
         var isPartial = false
-        for kind in searched where kind != .node && Rewind.keepsOwned(kind) {
+        for kind in owned {
             let all = ObjectName(kind, namespace: "", name: "")
             guard try await access.reach(all) != nil else {
                 isPartial = true
                 continue
             }
-            for name in try await changed(kind, in: "", since: base) where !has(name) {
+            let range: KeyRange = kind.prefix()
+            let written: [Bytes]? = changes?.map(\.key).filter(range.contains)
+            for name in try await changed(kind, in: "", since: base, among: written)
+            where !has(name) {
                 var change = ObjectChange(subject: name)
                 try await ifReadable(name) { () async throws(APIError) in
                     let before = try await self.object(name, at: base)

@@ -17,8 +17,10 @@ extension StateReader {
 
     /// Refuses a rewind that would give a claim the stale copy that a move has left behind.
     func requireNewestData(in outcome: Outcome) async throws(APIError) {
-        let claims: [Subject] = claimsWithEarlierVolumes(in: outcome)
-        guard let base = claims.map(\.revision).min() else { return }
+        let returning: [Subject] = claimsWithEarlierVolumes(in: outcome)
+        var claims: [Subject] = []
+        for claim in returning where await mayHaveMoved(claim) { claims.append(claim) }
+        guard !claims.isEmpty, let base = returning.map(\.revision).min() else { return }
         let copies = try await movedVolumes(after: base)
         for claim in claims {
             guard let old = claim.then?.namedVolume, let newer = copies[old.name] else { continue }
@@ -33,6 +35,13 @@ extension StateReader {
                         + "brings back its newest data")
             }
         }
+    }
+
+    /// False if the claim has had no other volume since, which spares a read of all volumes.
+    private func mayHaveMoved(_ claim: Subject) async -> Bool {
+        var timeline = Timeline(past, claim.name)
+        guard let last: Object = try? await timeline.nextIntactVersion()?.0 else { return true }
+        return last.namedVolume != claim.then?.namedVolume
     }
 
     /// By the name of a volume: the present and deleted ones to which its data has moved.

@@ -20,7 +20,8 @@ extension StateReader {
                         let link = pair.then?.ownerReferences.first(where: { $0.uid == uid }),
                         !now.ownerReferences.contains(where: { $0.uid == uid })
                     else { return }
-                    try Self.hold(now, in: &budget)
+                    try Self.charge(now, to: &budget)
+                    try memory.hold(now)
                     rewind.orphans.append((now, owner.name, link))
                 }
             }

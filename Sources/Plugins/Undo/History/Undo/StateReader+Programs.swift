@@ -35,6 +35,8 @@ extension StateReader {
         }
         var timeline = Timeline(past, subject.name, from: end, deletions: gaps)
         var charged: SizeBudget = budget
+        // Most edits begin and end with these, and then share their memory.
+        let ends: [Object] = [subject.then, subject.now].compactMap(\.self)
         var (joins, joinsProgram): (Bool, Bool) = (false, false)
         while var change: ObjectChange = try await timeline.next(), change.revision > base {
             try step()
@@ -43,9 +45,13 @@ extension StateReader {
                 break
             }
             func extend(_ edits: inout [Subject.Edit], joins: Bool) throws(APIError) {
-                if joins { return edits[edits.count - 1].before = before }
-                try Self.hold(after, in: &charged)
-                edits.append(Subject.Edit(before: before, after: after))
+                let start: Object = ends.first { $0 == before } ?? before
+                if joins { return edits[edits.count - 1].before = start }
+                try Self.charge(after, to: &charged)
+                let end: Object? = ends.first { $0 == after }
+                if end == nil { try memory.hold(after) }
+                if !ends.contains(start) { try memory.hold(start) }
+                edits.append(Subject.Edit(before: start, after: end ?? after))
             }
             let nature: WriteNature = change.nature
             let isSpared: Bool =

@@ -11,6 +11,9 @@ import Views
 
 /// Which objects an undo looks at.
 extension StateReader {
+    /// For more keys than these, it costs less to compare all keys of their kind.
+    private static let singleKeysMax: Int = 32
+
     /// A namespace with its contents or, for an empty name, the cluster.
     func add(namespace: String, at base: Int64) async throws(APIError) {
         let home = ObjectName(.namespace, namespace: "", name: namespace)
@@ -66,12 +69,20 @@ extension StateReader {
         return result.filter { namespace.isEmpty || $0.isNamespaced }
     }
 
+    /// `written` are the keys of that kind which have been written since, if those are known.
     func changed(
-        _ kind: ResourceKind, in namespace: String, since base: Int64
+        _ kind: ResourceKind, in namespace: String, since base: Int64, among written: [Bytes]? = nil
     ) async throws(APIError) -> [ObjectName] {
+        var ranges: [KeyRange] = [kind.prefix(namespace: namespace)]
+        if let keys: Set<Bytes> = written.map(Set.init), keys.count <= Self.singleKeysMax {
+            ranges = keys.sorted(by: isOrderedBefore).map(KeyRange.key)
+        }
+        var keys: [Bytes] = []
+        for range in ranges {
+            keys += try await past.changedKeys(range, from: base, to: past.newest)
+        }
         var names: [ObjectName] = []
-        let range: KeyRange = kind.prefix(namespace: namespace)
-        for key in try await past.changedKeys(range, from: base, to: past.newest) {
+        for key in keys {
             if let name: ObjectName = try await kinds.name(of: key, at: base) { names.append(name) }
         }
         return names

@@ -19,6 +19,7 @@ final class StateReader {
     let access: ReadAccess
     let kinds: PastKinds
     let removals: Removals
+    let memory: UndoMemory
     /// Whether what programs wrote is taken back too, apart from locks and statuses.
     let includesPrograms: Bool
     /// The namespace that goes back to a time; empty for the cluster, and nil in any other undo.
@@ -41,6 +42,8 @@ final class StateReader {
         (self.request, self.past) = (request, past)
         (access, kinds) = (ReadAccess(request, past), PastKinds(past))
         (removals, includesPrograms) = (Removals(past), try request.query.flag("includePrograms"))
+        // A restore cannot be made in several steps, and its request holds its objects already.
+        memory = UndoMemory(request.undoCommand == "undo" ? request.memory : nil)
         rewind.prunes = try request.query.flag("prune")
         rewind.excluded = try request.query.exclusions()
     }
@@ -139,8 +142,9 @@ final class StateReader {
         for object in [subject.then, subject.now].compactMap({ $0 })
             + subject.edits.dropFirst().map(\.after)
         {
-            try Self.hold(object, in: &budget)
+            try Self.charge(object, to: &budget)
         }
+        for object in [subject.then, subject.now].compactMap({ $0 }) { try memory.hold(object) }
         if subject.name.kind == .namespace, subject.then != nil, subject.now == nil {
             deletedNamespaces.insert(subject.name.name)
         }
@@ -155,7 +159,7 @@ final class StateReader {
         return outline
     }
 
-    static func hold(_ object: Object, in budget: inout SizeBudget) throws(APIError) {
+    static func charge(_ object: Object, to budget: inout SizeBudget) throws(APIError) {
         budget.charge(object.json)
         guard budget.isSpent else { return }
         throw .tooLarge(
@@ -228,7 +232,7 @@ final class StateReader {
             var timeline = Timeline(past, name, from: end, deletions: [end])
             return .objects(try await timeline.next()?.before.map { [$0] } ?? [])
         case .list(let kind, let namespace):
-            return .objects(try await past.objects(kind, in: namespace))
+            return .objects(try await past.objects(kind, in: namespace, heldIn: memory))
         case .dependents(let owners, let namespace):
             return .objects(try await dependents(of: owners, in: namespace))
         case .permission(let verb, let name):
@@ -248,7 +252,7 @@ final class StateReader {
         for kind in Kinds.all
         where Rewind.keepsOwned(kind) && (namespace.isEmpty || kind.isNamespaced) {
             found += try await past.objects(
-                kind, in: namespace,
+                kind, in: namespace, heldIn: memory,
                 where: { $0.ownerReferences.contains { owners.contains($0.uid) } },
                 maySkip: { value in
                     skipped.append(value.key)

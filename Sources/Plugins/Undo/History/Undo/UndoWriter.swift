@@ -40,8 +40,17 @@ struct UndoWriter {
     }
 
     static func fitsOneCommit(_ writes: [Outcome.Write]) -> Bool {
-        writes.count <= StagedCommit.objectsMax
-            && writes.reduce(0) { $0 + $1.object.json.bytes().count } <= commitBytesMax
+        writes.count <= StagedCommit.objectsMax && encodedBytes(of: writes) <= commitBytesMax
+    }
+
+    /// A commit is held as its values, and as the entry of the store's log. Separate commits are
+    /// encoded one at a time.
+    static func memoryBytes(for writes: [Outcome.Write], isOneCommit: Bool) -> Int {
+        isOneCommit ? 2 * encodedBytes(of: writes) : 0
+    }
+
+    private static func encodedBytes(of writes: [Write]) -> Int {
+        writes.reduce(0) { $0 + $1.object.json.bytes().count }
     }
 
     /// What admission looks up comes first.

@@ -25,7 +25,7 @@ final class CauseReport {
     private let view: DiagnosisView
     private let revision: Int64
     private let isForObject: Bool
-    private var scan: WriteScan
+    private let history: CauseHistory
     private var depths: ArraySlice<Int>
     private var search: CauseSearch?
     private let circumstances: CircumstanceSearch
@@ -45,12 +45,13 @@ final class CauseReport {
         self.revision = revision
         if case .object = scope { isForObject = true } else { isForObject = false }
         depths = Self.depths.dropLast(isForObject ? 0 : 1)
-        scan = WriteScan(readable.past, from: revision)
-        scan.repeats = RepeatFilter()
+        history = CauseHistory(readable.past, at: revision, around: scope.home)
         circumstances = CircumstanceSearch(
             view, readable, revisions: min(readable.past.oldest, revision)...revision,
             budget: Self.objectsExaminedMax)
     }
+
+    private var scan: WriteScan { history.scan }
 
     func cause(of finding: Finding) async throws(APIError) -> JSON {
         func unknown(_ note: String) -> JSON { ["certainty": "unknown", "note": .string(note)] }
@@ -95,6 +96,10 @@ final class CauseReport {
     private func verdict(on finding: Finding) async throws(APIError) -> CauseSearch.Verdict {
         while true {
             let verdict = try await search?.cause(of: finding) ?? .older
+            if try await history.include(search?.sought ?? []) {
+                try await prepareSearch()
+                continue
+            }
             guard needsMoreHistory(verdict), try await readFurther() else { return verdict }
         }
     }
@@ -104,10 +109,14 @@ final class CauseReport {
         guard scan.position > readable.past.oldest, let depth = depths.popFirst() else {
             return false
         }
-        while scan.bytes < depth, try await scan.advance(to: 0) {}
+        try await history.read(bytes: depth)
+        try await prepareSearch()
+        return true
+    }
+
+    private func prepareSearch() async throws(APIError) {
         search = CauseSearch(
             view, try await visibleTouches(), readable, budget: Self.objectsExaminedMax)
-        return true
     }
 
     /// Lists the changes since the finding's object last worked. Beside a likely cause, only images
@@ -120,6 +129,14 @@ final class CauseReport {
         let (onset, weighed) = (found.onset, Set([finding.object] + finding.related))
         let start = try await readable.past.revision(at: onset.period.lowerBound)
         let floor = max(onset.worked?.started ?? 0, readable.past.oldest)
+        // Without a likely cause, what happened anywhere at that time is listed too.
+        let end = try await readable.past.revision(at: onset.period.upperBound)
+        if try await history.include(
+            found.neighbourhood.members, namespaces: found.neighbourhood.namespaces,
+            period: likely == nil ? start...max(start, end) : nil)
+        {
+            try await prepareSearch()
+        }
         while true {
             let list = CandidateList(circumstances: found, actions: actions, readable: readable)
             let all = try await list.all().filter { one in
@@ -147,7 +164,7 @@ final class CauseReport {
         case .older: return true
         case .certain(let suspect), .likely(let suspect):
             guard let action = actions[suspect.change]?.action else { return false }
-            return action.first.start == scan.writes.first?.start
+            return history.mayCut(action)
         default: return false
         }
     }
@@ -269,7 +286,7 @@ final class CauseReport {
         undos[number] = result
         switch result {
         case .failure(let error):
-            guard [403, 409, 413].contains(error.code) else { throw error }
+            guard [403, 409, 413, 429].contains(error.code) else { throw error }
             return "it cannot be undone alone: \(error.message)"
         case .success(let outcome):
             let created: [ObjectName] = action.writes.filter(\.isCreation).map(\.subject)
@@ -342,6 +359,7 @@ final class CauseReport {
             }) {
                 continue
             }
+            if try await history.include(fault.sources) { try await prepareSearch() }
             let isMended = scan.writes.contains { write in
                 write.start > suspect.after && fault.sources.contains(ObjectID(write.subject))
                     && (write.paths.isEmpty || write.paths.contains { !$0.hasPrefix("metadata") })
@@ -365,7 +383,11 @@ final class CauseReport {
         var loader = ViewLoader(readable, at: revision, now: time)
         try await loader.load(
             id.namespace, pods: nil, without: [.pod, .event, .node], staysInside: staysInside)
-        let found = try await offThePool { [view = loader.view] in findings(view) }
+        if !staysInside { try await loader.loadRivals(ofIngressesIn: id.namespace) }
+        var found: [Finding]
+        repeat {
+            found = try await offThePool { [view = loader.view] in findings(view) }
+        } while try await loader.loadMissed()
         earlier[revision, default: [:]][scope] = found
         return found
     }

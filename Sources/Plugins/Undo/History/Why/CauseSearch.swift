@@ -41,6 +41,8 @@ package final class CauseSearch {
     /// Each touch is under its object and under the lists that hold that.
     private var touches: [ObjectID: [Touch]] = [:]
     private var lists: [ObjectID: [Object]] = [:]
+    /// The objects and lists whose touches have been looked for.
+    private(set) var sought: Set<ObjectID> = []
     /// How many more objects may be read or examined, for this finding and for the later ones.
     var allowance: Int = 0
     private var reserve: Int
@@ -123,6 +125,7 @@ package final class CauseSearch {
     /// The actions that touched these objects or lists, newest first.
     func suspects(_ ids: [ObjectID]) -> [Suspect] {
         let all = Set(ids)
+        sought.formUnion(all)
         let distinct = all.filter {
             $0.name.isEmpty || !all.contains(ObjectID($0.kind, $0.namespace))
         }

@@ -14,7 +14,7 @@ extension HistoryRequest {
         let scope = try await findingScope()
         let (limit, skipsCauses) = (try query.limit(default: 500), try query.flag("skipCauses"))
         let pods = try await cachedPods(in: scope.home)
-        let past = try await Past(store)
+        let past = try await openPast()
         let earlier = try await query.retained("revision", past)
         let revision = earlier ?? pods?.revision ?? past.newest
         let time = earlier == nil ? now : try await past.time(at: revision) ?? now
@@ -36,21 +36,25 @@ extension HistoryRequest {
             try await loader.add(LocalRegistryRecord.id)
         }
         var observer = Observer(self, readable, at: revision, isPast: earlier != nil)
-        let observed = try await observer.completing(loader.view, in: scope.home)
-        var view = try await loader.addingCallees(to: observed)
-        view.allowsComparisons = true
-        view.observations.releases = try await readable.troubledReleases(in: view, at: revision)
-        view.observations.changedInputs = try await InputChangeSearch(
+        loader.view = try await observer.completing(loader.view, in: scope.home)
+        if try await loader.addCallees() { try await observer.addNodes(of: loader.view) }
+        try await loader.loadReferrers(to: scope)
+        loader.view.allowsComparisons = true
+        let releases = try await readable.troubledReleases(in: loader.view, at: revision)
+        let changedInputs = try await InputChangeSearch(
             readable, revisions: min(past.oldest, revision)...revision
-        ).changes(in: view)
-        var assessment = try await ScopedAssessment(view, scope)
+        ).changes(in: loader.view)
+        loader.view.observations.releases = releases
+        loader.view.observations.changedInputs = changedInputs
+        var assessment = try await ScopedAssessment(loader, scope)
         try await assessment.traceDependencies(readable, at: revision)
         if !skipsCauses {
-            try await assessment.add(try await loader.namesakes(for: assessment.findings))
+            try await assessment.add(
+                try await assessment.loader.namesakes(for: assessment.findings))
         }
-        view = assessment.view
+        loader = assessment.loader
         let found: [Finding] = assessment.findings
-        if found.isEmpty, let subject = scope.subject, view[subject] == nil,
+        if found.isEmpty, let subject = scope.subject, loader.view[subject] == nil,
             try await readable.mayRead(subject, at: revision)
         {
             var error = APIError.notFound(subject.kind, subject.name)
@@ -58,21 +62,12 @@ extension HistoryRequest {
             throw error
         }
 
-        let causes = CauseReport(self, readable, view, at: revision, scope)
-        var items: [JSON] = []
         let logs = skipsCauses ? [:] : try await observer.logs(of: found.prefix(limit))
-        var budget = SizeBudget.answer
-        for unread in found.prefix(limit) where !budget.isSpent {
-            let lines: [JSON] = logs[unread.id]?["lines"]?.elements ?? []
-            let finding: Finding = unread.weighing(log: lines.compactMap(\.stringValue))
-            var item = finding.json
-            let pods = finding.sources.filter { $0.kind == .pod && !$0.name.isEmpty }
-            item["pods"] = .array(pods.map { .string($0.name) })
-            if !skipsCauses { item["cause"] = try await causes.cause(of: finding) }
-            item["log"] = logs[finding.id]
-            budget.charge(item)
-            items.append(item)
-        }
+        var items: [JSON]
+        repeat {
+            let causes = CauseReport(self, readable, loader.view, at: revision, scope)
+            items = try await Self.items(found.prefix(limit), logs, skipsCauses ? nil : causes)
+        } while try await loader.loadMissed()
         let complaints: [Finding] =
             skipsCauses ? [] : try await observer.complaints(of: assessment.working)
         let (kinds, reasons) = Self.gaps(of: loader, scope)
@@ -89,8 +84,27 @@ extension HistoryRequest {
             "remarks": Self.sentences(complaints + assessment.remarks),
             "outdatedImages": Self.sentences(
                 assessment.remarks.filter { $0.reason == Finding.outdatedImage }),
-            "checked": .string(view.coverage(of: scope.subject)),
+            "checked": .string(loader.view.coverage(of: scope.subject)),
         ]
+    }
+
+    private static func items(
+        _ findings: ArraySlice<Finding>, _ logs: [String: JSON], _ causes: CauseReport?
+    ) async throws(APIError) -> [JSON] {
+        var items: [JSON] = []
+        var budget = SizeBudget.answer
+        for unread in findings where !budget.isSpent {
+            let lines: [JSON] = logs[unread.id]?["lines"]?.elements ?? []
+            let finding: Finding = unread.weighing(log: lines.compactMap(\.stringValue))
+            var item = finding.json
+            let pods = finding.sources.filter { $0.kind == .pod && !$0.name.isEmpty }
+            item["pods"] = .array(pods.map { .string($0.name) })
+            item["cause"] = try await causes?.cause(of: finding)
+            item["log"] = logs[finding.id]
+            budget.charge(item)
+            items.append(item)
+        }
+        return items
     }
 
     private static func sentences(_ all: [Finding]) -> JSON {

@@ -1,7 +1,6 @@
 import Basics
 import Diagnosis
 import Documents
-import Glibc
 import Identity
 import Kinds
 import NetworkFaults
@@ -48,14 +47,23 @@ struct Observer {
         if lookups.contains(where: { $0.omitted > 0 }) {
             notes.append("more lookups fail in this cluster than its DNS servers can report")
         }
-        realNodes = Set(
+        realNodes = Self.names(ofReal: nodes)
+        view.observations.pods = try await observePods(of: view)
+        try await addCustomResources(in: namespace, to: &view)
+        return view
+    }
+
+    /// For a view that has got the pods of further namespaces.
+    mutating func addNodes(of view: DiagnosisView) async throws(APIError) {
+        realNodes = Self.names(ofReal: try await nodes(of: view).map { CoreV1.Node($0) })
+    }
+
+    private static func names(ofReal nodes: [CoreV1.Node]) -> Set<String> {
+        Set(
             nodes.filter {
                 $0.currentCondition("Ready") != nil
                     && !$0.status.nodeInfo.containerRuntimeVersion.hasPrefix("simulated:")
             }.map(\.metadata.name))
-        view.observations.pods = try await observePods(of: view)
-        try await addCustomResources(in: namespace, to: &view)
-        return view
     }
 
     /// By the `id` of a finding, the `log` of its item, for the logs that the caller may read.
@@ -102,10 +110,16 @@ struct Observer {
         return json
     }
 
+    /// At least those that have the view's pods, and those that report faults.
     private func nodes(of view: DiagnosisView) async throws(APIError) -> [Object] {
-        if view.isLoaded(.node) { return view.all(.node) }
+        if view.isLoaded(.node) { return view.atHand(.node) }
+        let hosts = Set(
+            view.all(.pod).map { ObjectID(.node, "", CoreV1.Pod($0).spec.nodeName).key })
         var all: [Object] = []
         try await readable.past.scan(RangeRequest(ResourceKind.node.prefix(), revision: revision)) {
+            guard hosts.contains($0.key) || $0.mentions(anyOf: ViewLoader.faultConditions) else {
+                return
+            }
             if let node = try? Object.decode($0, as: .node) { all.append(node) }
         }
         return all
@@ -171,7 +185,9 @@ struct Observer {
                     else {
                         throw .tooLarge("they are too large; ask about one of them")
                     }
-                    guard warned.contains(kind.kind) || Self.mayMatter(value.value),
+                    guard
+                        warned.contains(kind.kind)
+                            || value.mentions(anyOf: ["conditions", "deletionTimestamp"]),
                         let object = try ReadablePast.examined(value, kind)
                     else { return }
                     view.insert(object)
@@ -188,10 +204,5 @@ struct Observer {
                     + "them: \(denied)"
             )
         }
-    }
-
-    private static func mayMatter(_ value: Bytes) -> Bool {
-        let text = String(decoding: value.dropFirst(StoredValue.headerBytes), as: UTF8.self)
-        return unsafe strstr(text, "conditions") != nil || strstr(text, "deletionTimestamp") != nil
     }
 }

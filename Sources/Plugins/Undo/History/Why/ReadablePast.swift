@@ -1,7 +1,6 @@
 import Basics
 import Diagnosis
 import Documents
-import Glibc
 import Kinds
 import ObjectCache
 import Objects
@@ -64,7 +63,8 @@ struct ReadablePast: RecordedPast {
 
     /// A stored object without the bulk that no rule reads; nil for an Event that none reads.
     static func examined(_ value: KeyValue, _ kind: ResourceKind) throws(APIError) -> Object? {
-        guard kind != .event || mayMatter(event: value.value) else { return nil }
+        // This spares most Events their decoding. It passes all that `DiagnosisView` reads.
+        guard kind != .event || value.mentions(anyOf: ["Warning", "Killing"]) else { return nil }
         guard let json: JSON = try? StoredValue(value.value).decodeUnmanaged() else {
             // This names the damage.
             return try Past.decode(value, kind)
@@ -84,12 +84,6 @@ struct ReadablePast: RecordedPast {
             }
         }
         return object
-    }
-
-    /// False only if `DiagnosisView.reads(event:)` would be. It spares most Events their decoding.
-    private static func mayMatter(event value: Bytes) -> Bool {
-        let text = String(decoding: value.dropFirst(StoredValue.headerBytes), as: UTF8.self)
-        return unsafe strstr(text, "Warning") != nil || strstr(text, "Killing") != nil
     }
 }
 

@@ -12,22 +12,24 @@ struct ScopedAssessment {
     private static let objectsExaminedMax: Int = 50_000
 
     private let scope: FindingScope
-    private(set) var view: DiagnosisView
+    private(set) var loader: ViewLoader
     private(set) var findings: [Finding] = []
     private(set) var waits: [Finding] = []
     /// The doubts come first.
     private(set) var remarks: [Finding] = []
     private(set) var working: [Finding] = []
 
-    init(_ view: DiagnosisView, _ scope: FindingScope) async throws(APIError) {
-        (self.view, self.scope) = (view, scope)
+    private var view: DiagnosisView { loader.view }
+
+    init(_ loader: ViewLoader, _ scope: FindingScope) async throws(APIError) {
+        (self.loader, self.scope) = (loader, scope)
         try await assess()
     }
 
     /// Assesses the view again with these objects in it, if there are any.
     mutating func add(_ objects: [Object]) async throws(APIError) {
         guard !objects.isEmpty else { return }
-        for object in objects { view.insert(object) }
+        for object in objects { loader.view.insert(object) }
         try await assess()
     }
 
@@ -56,7 +58,7 @@ struct ScopedAssessment {
                 guard let service = finding.dependency,
                     try await search.hasWorkedWithoutDependency(finding)
                 else { continue }
-                view.observations.dispensable[finding.object, default: []].insert(service)
+                loader.view.observations.dispensable[finding.object, default: []].insert(service)
             } catch {
                 // The search for the cause reports a history that cannot be read.
                 guard error.reason == Past.unreadable else { throw error }
@@ -82,6 +84,10 @@ struct ScopedAssessment {
     }
 
     private mutating func assess() async throws(APIError) {
+        repeat { try await assessOnce() } while try await loader.loadMissed()
+    }
+
+    private mutating func assessOnce() async throws(APIError) {
         (findings, waits, remarks, working) = try await offThePool { [view, scope] in
             let all = Assessment(view)
             // A whole cluster has too much that is switched off for that to be worth reading.

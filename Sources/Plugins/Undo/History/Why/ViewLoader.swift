@@ -21,10 +21,10 @@ struct ViewLoader {
     /// Routes and webhooks refer to these across namespaces.
     private static let sharedKinds: [ResourceKind] = [.service, .ingress] + GatewayAPI.kinds
 
-    private let readable: ReadablePast
-    private let revision: Int64
+    let readable: ReadablePast
+    let revision: Int64
     private var bytes: Int = 0
-    private(set) var view: DiagnosisView
+    var view: DiagnosisView
     /// The kinds that the caller may not list.
     private(set) var denied: [ResourceKind] = []
     /// By kind, the first value that cannot be decoded.
@@ -44,12 +44,17 @@ struct ViewLoader {
     ) async throws(APIError) {
         let served = Set(Kinds.all.map { ObjectID($0).kind }).subtracting(omitted)
         var decoding: [Task<[Object], any Error>]?
+        let mayDefer: Bool = !namespace.isEmpty && readable.past.index != nil
         for kind in DiagnosisView.kinds where served.contains(kind) {
             let (whole, own) = (ObjectID(kind), ObjectID(kind, namespace))
-            if !staysInside, Self.sharedKinds.contains(kind),
+            if !kind.isNamespaced || !staysInside && Self.sharedKinds.contains(kind),
                 try await readable.mayRead(whole, at: revision)
             {
-                try await load(whole)
+                if mayDefer, Self.deferredKinds.contains(kind) {
+                    view.startDeferring(kind)
+                } else {
+                    try await load(whole)
+                }
             } else if try await !readable.mayRead(own, at: revision) {
                 denied.append(kind)
             } else if kind == .pod, let pods, pods.allSatisfy({ $0.isValid }) {
@@ -63,12 +68,14 @@ struct ViewLoader {
                 try await load(own)
             }
         }
-        guard let decoding else { return }
-        var all: [Object] = []
-        for task in decoding {
-            do { all += try await task.value } catch { throw .internalError("\(error)") }
+        if let decoding {
+            var all: [Object] = []
+            for task in decoding {
+                do { all += try await task.value } catch { throw .internalError("\(error)") }
+            }
+            view.load(.pod, in: namespace, all)
         }
-        view.load(.pod, in: namespace, all)
+        if mayDefer { try await loadNeighbours(of: namespace) }
     }
 
     /// Decoding the pods is the largest part of a call, so it runs beside the reads of the store.
@@ -87,16 +94,19 @@ struct ViewLoader {
     }
 
     /// Adds the pods and policies behind the Services of other namespaces that do not answer.
-    mutating func addingCallees(to observed: DiagnosisView) async throws(APIError) -> DiagnosisView
-    {
-        view = observed
-        for namespace in view.unloadedCallees.prefix(Self.calleesMax) {
+    /// Returns whether there are any.
+    mutating func addCallees() async throws(APIError) -> Bool {
+        var callees: [String]
+        repeat { callees = view.unloadedCallees } while try await loadMissed()
+        // Their pods may be what the routes of any namespace lead to.
+        for kind in callees.isEmpty ? [] : Self.deferredKinds { try await loadRest(of: kind) }
+        for namespace in callees.prefix(Self.calleesMax) {
             for kind in CauseSearch.workloadKinds + [.networkPolicy] {
                 let list = ObjectID(kind, namespace)
                 if try await readable.mayRead(list, at: revision) { try await load(list) }
             }
         }
-        return view
+        return !callees.isEmpty
     }
 
     /// The objects of other namespaces that have the kind and name of one that a finding misses.
@@ -105,10 +115,12 @@ struct ViewLoader {
             !$0.namespace.isEmpty && view.lacks($0) && !view.isLoaded($0.kind)
         }
         guard !missing.isEmpty else { return [] }
-        let homes: [String] = view.all(.namespace).prefix(Self.namespacesSearchedMax).map(\.name)
+        let homes: [String] = try await firstNamespaces()
         var result: [Object] = []
         for id in missing.prefix(Self.namesakesMax) {
-            for other in homes.map({ ObjectID(id.kind, $0, id.name) }) {
+            let others: [ObjectID] = homes.map { ObjectID(id.kind, $0, id.name) }
+            let present = try await readable.past.existing(others.map(\.key), at: revision)
+            for other in others where present.contains(other.key) {
                 guard let value = try await readable.past.value(other.key, at: revision),
                     try await readable.mayRead(other, at: revision),
                     let object = try? ReadablePast.examined(value, id.kind)
@@ -120,11 +132,34 @@ struct ViewLoader {
         return result
     }
 
-    private mutating func load(_ list: ObjectID) async throws(APIError) {
-        let (kind, past) = (list.kind, readable.past)
+    private func firstNamespaces() async throws(APIError) -> [String] {
+        guard view.defers(.namespace) else {
+            return view.all(.namespace).prefix(Self.namespacesSearchedMax).map(\.name)
+        }
+        return try await readable.past.keys(
+            in: ResourceKind.namespace.prefix(), at: revision,
+            limit: Int64(Self.namespacesSearchedMax)
+        ).compactMap { ResourceKind.parse(key: $0)?.name }
+    }
+
+    mutating func load(_ list: ObjectID) async throws(APIError) {
+        let found: [Object] = try await read(
+            list.kind, in: list.kind.prefix(namespace: list.namespace))
+        guard damaged[list.kind] != nil else {
+            return view.load(list.kind, in: list.namespace, found)
+        }
+        // What cannot be read must not count as missing.
+        for object in found { view.insert(object) }
+    }
+
+    mutating func read(
+        _ kind: ResourceKind, in keys: KeyRange, where isWanted: (KeyValue) -> Bool = { _ in true }
+    ) async throws(APIError) -> [Object] {
+        let past: Past = readable.past
         var found: [Object] = []
-        let request = RangeRequest(kind.prefix(namespace: list.namespace), revision: revision)
-        try await past.scan(request) { (value: KeyValue) throws(APIError) in
+        try await past.scan(RangeRequest(keys, revision: revision)) {
+            (value: KeyValue) throws(APIError) in
+            guard isWanted(value) else { return }
             try charge(value.value.count)
             do throws(APIError) {
                 if let object = try ReadablePast.examined(value, kind) { found.append(object) }
@@ -132,9 +167,7 @@ struct ViewLoader {
                 damaged[kind] = damaged[kind] ?? error.message
             }
         }
-        guard damaged[kind] != nil else { return view.load(kind, in: list.namespace, found) }
-        // What cannot be read must not count as missing.
-        for object in found { view.insert(object) }
+        return found
     }
 
     private mutating func charge(_ size: Int) throws(APIError) {

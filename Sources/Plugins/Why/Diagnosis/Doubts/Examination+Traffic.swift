@@ -4,7 +4,8 @@ import Kinds
 import Objects
 import Views
 
-/// Doubts about Services, Ingresses and NetworkPolicies.
+/// Doubts about Services, Ingresses and NetworkPolicies. For a question about an Ingress, the view
+/// has all others of its hosts at hand.
 extension Examination {
     func checkTraffic() {
         for service in living(.service) where firstFinding(about: ObjectID(service)) == nil {
@@ -59,7 +60,7 @@ extension Examination {
                 isServedByMartlet(ingress), mayCompare()
             else { continue }
             // One Ingress turns all paths of its hosts into patterns.
-            let hasPatterns: Bool = view.all(.ingress).contains { other in
+            let hasPatterns: Bool = view.atHand(.ingress).contains { other in
                 other.annotations.keys.contains {
                     $0.hasSuffix("/use-regex") || $0.hasSuffix("/rewrite-target")
                 } && NetworkingV1.Ingress(other).spec.rules.contains { $0.host == rule.host }
@@ -85,7 +86,7 @@ extension Examination {
             rule.http.paths.allSatisfy { $0.path == "/" && $0.pathType == "Exact" }
         }
         for rule in spec.rules where !rule.http.paths.isEmpty && isExactRoot(rule) && mayCompare() {
-            let isAlone: Bool = view.all(.ingress).allSatisfy { other in
+            let isAlone: Bool = view.atHand(.ingress).allSatisfy { other in
                 NetworkingV1.Ingress(other).spec.rules.allSatisfy {
                     $0.host != rule.host || isExactRoot($0)
                 }

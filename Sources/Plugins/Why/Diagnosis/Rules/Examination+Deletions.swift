@@ -15,7 +15,7 @@ extension Examination {
                 .service, .ingress, .configMap, .secret, .persistentVolumeClaim, .persistentVolume,
                 .namespace,
             ] + view.otherKinds
-        for object in kinds.flatMap({ view.all($0) })
+        for object in kinds.flatMap({ view.atHand($0) })
         where hasPassed(10, since: object.deletionTimestamp) {
             let rest = object.finalizers.isEmpty ? "its contents to go" : object.finalizers.listed
             wait(ObjectID(object), "was deleted, and waits for \(rest)")
@@ -25,7 +25,7 @@ extension Examination {
         for handle in found.indices where found[handle].reason == "ClaimDeleted" {
             for source in found[handle].sources { users[source] = handle }
         }
-        for object in pods.map(\.object) + kinds.flatMap({ view.all($0).filter(isStuck) }) {
+        for object in pods.map(\.object) + kinds.flatMap({ view.atHand($0).filter(isStuck) }) {
             let id = ObjectID(object)
             var evidence =
                 object.finalizers.isEmpty ? [] : ["its finalizers: \(object.finalizers.listed)"]

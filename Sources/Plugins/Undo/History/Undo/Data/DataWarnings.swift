@@ -107,7 +107,9 @@ final class DataWarnings {
             let life = try await reader.removals.of(name.key, after: base).last,
             life.written > base
         else { return nil }
-        return try await reader.ending(of: name, at: life.end)?.request.before
+        let last: Object? = try await reader.ending(of: name, at: life.end)?.request.before
+        if let last { try reader.memory.hold(last) }
+        return last
     }
 
     private func complete(_ survey: inout DataSurvey, in namespace: String) async throws(APIError) {
@@ -135,16 +137,20 @@ final class DataWarnings {
         guard let jobs = try await list(.job, in: namespace) else { return }
         if reader.rewound == nil { survey.ownJobs = Set(bases.keys.filter { $0.kind == .job }) }
         let range = ResourceKind.job.prefix(namespace: namespace)
-        let deleted = try await reader.removals.all(after: base).filter { range.contains($0.key) }
+        var lives: [(key: Bytes, life: Removals.Life)] = []
+        for key in try await reader.removals.keys(in: [namespace], after: base)
+        where range.contains(key) {
+            lives += try await reader.removals.of(key, after: base).map { (key, $0) }
+        }
         var all = jobs
         var budget: SizeBudget = .answer
-        let lives = deleted.flatMap { key, lives in lives.map { (key: key, life: $0) } }
         // Of very many, those nearest to the change are read.
-        for (key, life) in lives.sorted(by: { $0.life.start < $1.life.start })
-        where life.end > base && !budget.isSpent {
+        for (key, life) in lives.sorted(by: { $0.life.start < $1.life.start }) where !budget.isSpent
+        {
             let last = try await past.value(key, at: max(life.written, past.oldest))
             guard let job = try? Past.decode(last, .job) else { continue }
             budget.charge(job.json)
+            try reader.memory.hold(job)
             all.append(job)
         }
         for job in all.sorted(by: { $0.revision < $1.revision }) {
@@ -164,7 +170,8 @@ final class DataWarnings {
     {
         let all = ObjectName(kind, namespace: namespace, name: "")
         guard try await reader.access.reach(all)?.oldest ?? .max <= base else { return nil }
-        return try await past.objects(kind, in: namespace, maySkip: { _ in true })
+        return try await past.objects(
+            kind, in: namespace, heldIn: reader.memory, maySkip: { _ in true })
     }
 
     private func creation(of object: Object) async throws(APIError) -> Int64 {

@@ -72,6 +72,14 @@ package struct Neighbourhood {
         }
     }
 
+    /// The objects that have a relation of their own, whatever their namespace.
+    var members: [ObjectID] {
+        relations.keys
+            + relations.keys.filter { $0.kind == .service }.map {
+                ObjectID(.endpoints, $0.namespace, $0.name)
+            }
+    }
+
     /// The object need not exist any more.
     package func relation(of id: ObjectID) -> Relation {
         let named = id.kind == .endpoints ? ObjectID(.service, id.namespace, id.name) : id
