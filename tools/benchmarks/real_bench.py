@@ -4,7 +4,7 @@ from collections.abc import Callable
 from concurrent.futures import ThreadPoolExecutor
 from contextlib import ExitStack
 from functools import partial
-from typing import Any
+from typing import Any, NamedTuple
 
 from real_client import JSON, Side
 from real_objects import named
@@ -15,6 +15,16 @@ from real_webhook import Webhook
 SCALES = (1, 10)
 CLIENTS = 4
 Operation = Callable[[Side, int], Any]
+
+
+class Measurement(NamedTuple):
+    """Costs are CPU milliseconds per operation. The lists have an entry for each side."""
+
+    everything: float
+    server: float
+    upstream: float
+    answers: list[Any]
+    converted: list[int]
 
 
 class Bench:
@@ -41,8 +51,7 @@ class Bench:
         for side in self.sides:
             self.concurrently(count, operation, side)
 
-    def row(self, name: str, size: int, count: int, work: Callable[[Side], Any],
-            grows: bool = False, whole: bool = False) -> None:
+    def measure(self, count: int, work: Callable[[Side], Any]) -> Measurement:
         """`work` makes `count` operations, and returns what must be equal on both sides."""
         costs, answers, converted = [], [], []
         for side in self.sides:
@@ -55,9 +64,22 @@ class Bench:
                           for start, end in zip(before, side.cpu_seconds(), strict=True)])
             converted.append(sum(Webhook.converted))
         (everything, server), (upstream, _) = costs
-        row = Row(self.section, name, size, everything, server, upstream, whole)
-        self.results.add(row, answers, grows)
+        return Measurement(everything, server, upstream, answers, converted)
+
+    def add(self, name: str, size: int, *parts: Measurement, grows: bool = False,
+            whole: bool = False) -> None:
+        """A row of what the parts cost together. It compares the answers of the last one."""
+        row = Row(self.section, name, size, sum(part.everything for part in parts),
+                  sum(part.server for part in parts), sum(part.upstream for part in parts), whole)
+        self.results.add(row, parts[-1].answers, grows)
+        converted = parts[-1].converted
         print(f"{row}  objects converted: {converted}" if any(converted) else row, flush=True)
+
+    def row(self, name: str, size: int, count: int, work: Callable[[Side], Any],
+            grows: bool = False, whole: bool = False) -> Measurement:
+        measured = self.measure(count, work)
+        self.add(name, size, measured, grows=grows, whole=whole)
+        return measured
 
     def repeat(self, name: str, size: int, count: int, operation: Operation,
                grows: bool = False, whole: bool = False) -> None:
@@ -65,7 +87,7 @@ class Bench:
         self.row(name, size, count, partial(self.concurrently, count, operation), grows, whole)
 
     def reads(self, name: str, size: int, count: int, path: str, accept: str = JSON,
-              digest: Callable[[bytes], Any] = bool, grows: bool = True) -> None:
+              digest: Callable[[bytes], Any] = bool, grows: bool = True) -> Measurement:
         """A row of equal requests from one client. The digests of the first must be equal."""
         def work(side: Side) -> Any:
             first = side.get(path, accept)
@@ -73,4 +95,4 @@ class Bench:
                 side.get(path, accept)
             return digest(first)
 
-        self.row(name, size, count, work, grows)
+        return self.row(name, size, count, work, grows)

@@ -157,15 +157,20 @@ def first_lists(bench: Bench, scale: int) -> None:
     space = "/api/v1" + bench.namespace("first")
     bench.prepare(150 * scale,
                   lambda side, number: side.create(space + "/pods", varied_pod(number)))
-    bench.prepare(RELEASES, helm_writer(space + "/secrets", scale, "POST", "deployed"))
+    write = helm_writer(space + "/secrets", scale, "POST", "deployed")
+    writes = bench.measure(1, lambda side: bench.concurrently(RELEASES, write, side))
     # The rows are not to count a handshake.
     for side in bench.sides:
         side.get("/livez/ping")
     forms = {" as protobuf": PROTOBUF, ", metadata only": METADATA, " as a table": TABLE}
     for form, accept in forms.items():
         bench.reads(f"first list of pods{form}", 150 * scale, 1, space + "/pods", accept, pod_marks)
-        bench.reads(f"first list of {RELEASES} Secrets{form} (KB)", 100 * scale, 1,
-                    space + "/secrets", accept, secret_marks, grows=accept == PROTOBUF)
+        listed = bench.reads(f"first list of {RELEASES} Secrets{form} (KB)", 100 * scale, 1,
+                             space + "/secrets", accept, secret_marks, grows=accept == PROTOBUF)
+        if accept == PROTOBUF:
+            # kube-apiserver fills its cache during the writes.
+            bench.add(f"write {RELEASES} Secrets and list them first (KB)", 100 * scale,
+                      writes, listed, grows=True)
 
 
 def namespaces(bench: Bench) -> None:
