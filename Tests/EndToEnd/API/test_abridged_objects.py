@@ -1,13 +1,16 @@
-"""Controllers keep only the metadata of what they do not read, and nobody else can tell."""
+"""Controllers and API servers keep only a part of some objects, and nobody else can tell."""
 
 import base64
+import json
 import os
 import pathlib
+import random
 import signal
 import unittest
 
 from api_client import Client
 from cluster import Cluster, wait_for
+from etcd import Etcd
 
 ADMISSION = "/apis/admissionregistration.k8s.io/v1/validatingadmissionpolic"
 DEFINITIONS = "/apis/apiextensions.k8s.io/v1/customresourcedefinitions"
@@ -133,3 +136,56 @@ class AbridgedObjects(unittest.TestCase):
         self.assertEqual([one["data"] == data for one in self.ask("DELETE", secrets)["items"]],
                          [True] * 60)
         self.assertEqual(self.ask("GET", secrets)["items"], [])
+
+
+class LargeSecrets(unittest.TestCase):
+    PATH = "/api/v1/namespaces/default/secrets"
+
+    def check(self, *flags, etcd=None):
+        cluster = Cluster(
+            replicas=1, nodes=0, flags=["--disable=proxy,dns,ingress", *flags], etcd=etcd)
+        self.addCleanup(cluster.close)
+        cluster.up()
+        api, chance = Client(cluster, admin=True), random.Random(1)
+        contents = [chance.randbytes(chance.choice([9, 60_000, 700_000])) for _ in range(10)]
+        created = [api.create(self.PATH, named(
+            f"s{number}", {"labels": {"on": "yes"}}, data={"k": base64.b64encode(data).decode()}))
+            for number, data in enumerate(contents)]
+        items = [{key: one[key] for key in one.keys() - {"kind", "apiVersion"}} for one in created]
+        protobuf = {"Accept": "application/vnd.kubernetes.protobuf"}
+        table = {"Accept": "application/json;as=Table;g=meta.k8s.io;v=v1"}
+        version = created[-1]["metadata"]["resourceVersion"]
+        # The first list reads the store, and the second makes the cache follow the kind.
+        for query, count in {"limit=9": 9, "labelSelector=on": 10, "": 10, "limit=6": 6,
+                             "resourceVersion=0": 10, "fieldSelector=type%3DOpaque": 10,
+                             f"resourceVersion={version}&resourceVersionMatch=Exact": 10}.items():
+            with self.subTest(query):
+                path = f"{self.PATH}?{query}"
+                self.assertTrue(api.ask("GET", path)[1]["items"] == items[:count])
+                body = api.ask("GET", path, headers=protobuf)[1]
+                places = [body.index(data) for data in contents[:count]]
+                self.assertEqual(places, sorted(places))
+                self.assertLess(len(body) - sum(map(len, contents[:count])), 400 * count)
+                rows = api.ask("GET", path, headers=table)[1]["rows"]
+                self.assertEqual([row["cells"][2] for row in rows], [1] * count)
+        watcher = Client(cluster, admin=True)
+        watcher.connection.request("GET", self.PATH + "?watch=1")
+        events = (json.loads(line) for line in watcher.connection.getresponse())
+        self.assertTrue([next(events)["object"] for _ in created] == created)
+        for one in created:
+            api.ask("DELETE", f"{self.PATH}/{one['metadata']['name']}")
+            event = next(events)
+            self.assertEqual(event["type"], "DELETED")
+            self.assertTrue(event["object"]["data"] == one["data"])
+
+    def test_lists_and_watches_have_all_data(self):
+        self.check()
+
+    def test_with_encryption(self):
+        self.check("--secrets-encryption")
+
+    def test_on_etcd(self):
+        etcd = Etcd(members=1)
+        self.addCleanup(etcd.close)
+        etcd.start()
+        self.check(etcd=etcd)

@@ -22,9 +22,9 @@ final class TestCluster: Sendable {
 
     init(
         serviceRange: String = "10.96.0.0/16", auditLog: AuditLog? = nil,
-        representations: RepresentationCache? = nil
+        representations: RepresentationCache? = nil, beside other: TestCluster? = nil
     ) async throws {
-        store = try KeyspaceStore()
+        store = try other?.store ?? KeyspaceStore()
         var options = APIServer.Options()
         options.serviceRange = serviceRange
         options.auditLog = auditLog

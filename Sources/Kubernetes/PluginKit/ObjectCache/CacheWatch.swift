@@ -5,7 +5,14 @@ public import Store
 extension ObjectCache {
     /// Every change of the selected objects after `revision`.
     public func watch(_ selector: ObjectSelector, after revision: Int64) -> CacheWatch {
-        CacheWatch(self, selector, after: revision)
+        watch(selector, after: revision, needsData: true)
+    }
+
+    /// Without `needsData`, an event's old object may omit its data. The new one never does.
+    package func watch(_ selector: ObjectSelector, after revision: Int64, needsData: Bool)
+        -> CacheWatch
+    {
+        CacheWatch(self, selector, after: revision, needsData: needsData)
     }
 }
 
@@ -22,12 +29,14 @@ public final class CacheWatch: Sendable {
     private let feed: Feed
     private let selector: ObjectSelector
     private let range: KeyRange
+    private let needsData: Bool
     private let inbox: Inbox
     private let state: Locked<State> = Locked(State())
 
     /// Revision -1 starts at the store's newest revision.
-    init(_ cache: ObjectCache, _ selector: ObjectSelector, after revision: Int64) {
+    init(_ cache: ObjectCache, _ selector: ObjectSelector, after revision: Int64, needsData: Bool) {
         self.cache = cache
+        self.needsData = needsData
         self.selector = selector
         feed = cache.feed(selector.kind)
         range = selector.range
@@ -49,12 +58,15 @@ public final class CacheWatch: Sendable {
             guard !before.isCancelled, !Task.isCancelled else { throw .cancelled }
             let newest: Int64 = before.wantsProgress ? cache.store.newestRevision ?? 0 : 0
             if newest > 0, isShared {
-                try await feed.read(selector.kind, atLeast: newest) { _, _ in }
+                try await feed.read(selector.kind, atLeast: newest, needsData: needsData) { _, _ in
+                }
             }
             var batch: CacheBatch
             var answersProgress: Bool = before.wantsProgress
             if range.end != .single,
-                let queued: CacheBatch = feed.withState({ $0.poll(watch: inbox, selector.kind) })
+                let queued: CacheBatch = feed.withState({
+                    $0.poll(watch: inbox, selector.kind, needsData: needsData)
+                })
             {
                 state.withLock { $0.stream.take() }?.cancel()
                 batch = queued

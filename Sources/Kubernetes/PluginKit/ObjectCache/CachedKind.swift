@@ -53,6 +53,8 @@ final class CachedKind: @unchecked Sendable {
     var isLoaded: Bool = false
     /// Set only while the kind has no readers but subscriptions with this abridgement.
     var abridgement: Abridgement?
+    /// Once a reader has needed it, the table keeps the data of large objects too.
+    var keepsData: Bool = false
     /// No object changed between this revision and the feed's.
     var lastChange: Int64 = 0
     /// The store confirmed that the table was current at this revision.

@@ -61,6 +61,32 @@ public final class CachedObject: Sendable, Hashable {
         }
     }
 
+    private init(_ other: CachedObject, body: ObjectBody) {
+        (kind, key, namespace) = (other.kind, other.key, other.namespace)
+        (revision, createRevision) = (other.revision, other.createRevision)
+        (version, lease) = (other.version, other.lease)
+        (nameStart, isValid, self.body) = (other.nameStart, other.isValid, body)
+    }
+
+    /// For a whole object of one of `OmittedData.kinds`. Nil unless it is large.
+    var withoutData: CachedObject? {
+        OmittedData.body(of: self).map { CachedObject(self, body: $0) }
+    }
+
+    /// Whether its value and document have null for each entry of the data. Its size and checksum
+    /// are still those of the stored value. Only a reader that needs no data gets such objects.
+    package var omitsData: Bool { body?.omitted != nil }
+
+    /// The outline of the stored value at its own revision, if that was made in advance.
+    package var outline: ProtobufOutline? { body?.omitted?.outline }
+
+    /// Whether this valid object was made from what the store has returned. A store that was
+    /// restored from a backup uses its revisions again.
+    package func isCopy(of stored: KeyValue) -> Bool {
+        stored.modRevision == revision && stored.value.count == valueBytes
+            && StoredValue.checksum(inHeader: stored.value) == checksum
+    }
+
     /// What a cache with this abridgement would hold of a whole object.
     package func abridged(by abridgement: Abridgement?) -> CachedObject {
         guard abridgement != nil else { return self }
@@ -119,9 +145,7 @@ public final class CachedObject: Sendable, Hashable {
         return noted > 0 ? Int(noted) : nil
     }
 
-    public func note(protobufBytes: Int) {
-        body?.protobufBytes.store(Int32(exactly: protobufBytes) ?? 0, ordering: .relaxed)
-    }
+    public func note(protobufBytes: Int) { body?.note(protobufBytes: protobufBytes) }
 
     /// Nil unless this is a pod in one of the usual phases.
     public var phase: IndexedPhase? { body?.fields.phase }

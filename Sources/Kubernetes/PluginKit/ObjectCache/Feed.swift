@@ -84,7 +84,8 @@ final class Feed: Sendable {
     }
 
     private func follow() async throws(StoreError) {
-        var revision: Int64 = try await load(withState { Array($0.kinds.keys) }, at: 0)
+        var large = LargeObjects()
+        var revision: Int64 = try await load(withState { Array($0.kinds.keys) }, at: 0, &large)
         guard revision > 0 else { return }
         let watch: any WatchStream = store.watch(WatchRequest(range, startRevision: revision + 1))
         stream.withLock { $0 = watch }
@@ -101,10 +102,10 @@ final class Feed: Sendable {
         var nextSweep: MonotonicTime = .now().advanced(milliseconds: limits.sweepMilliseconds)
         while !Task.isCancelled, withState({ !$0.kinds.isEmpty }) {
             let missing: [ResourceKind] = withState { $0.missing }
-            if !missing.isEmpty { _ = try await load(missing, at: revision) }
+            if !missing.isEmpty { _ = try await load(missing, at: revision, &large) }
             if let result: Result<WatchBatch, StoreError> = answer.withLock({ $0.take() }) {
-                let batch: CacheBatch = decode(try result.get())
-                withState { $0.apply(batch) }
+                let batch: WatchBatch = try result.get()
+                apply(batch, &large)
                 revision = max(revision, batch.revision)
                 watch.next(bytesMax: 1 << 20, deliver)
             }
@@ -117,56 +118,94 @@ final class Feed: Sendable {
     }
 
     /// Lists the kinds at one revision (0 for the newest), and returns it.
-    private func load(_ kinds: [ResourceKind], at pinned: Int64) async throws(StoreError) -> Int64 {
+    private func load(_ kinds: [ResourceKind], at pinned: Int64, _ large: inout LargeObjects)
+        async throws(StoreError) -> Int64
+    {
         var revision: Int64 = pinned
         var tables: [ResourceKind: ObjectTable] = [:]
         var abridged: [ResourceKind: Abridgement] = [:]
+        var omitting: Set<ResourceKind> = []
         for kind in kinds {
             let (known, abridgement): (ObjectTable?, Abridgement?) = withState {
                 ($0.kinds[kind]?.table, $0.kinds[kind]?.abridgement)
             }
+            let omitsData: Bool = mayOmitData(of: kind)
+            let (unread, ranges): ([CachedObject], [KeyRange]) =
+                omitsData ? large.split(kind) : ([], [kind.prefix()])
             var table = ObjectTable()
-            var request = RangeRequest(kind.prefix(), revision: revision)
-            request.keysOnly = namesOnly.contains(kind)
-            request.isSerializable = revision > 0 && store.newestRevision != nil
-            var pages = RangePages(request)
-            while let page: RangeResponse = try await pages.next(from: store) {
-                if revision == 0 { revision = page.revision }
-                for keyValue in page.keyValues {
-                    var object: CachedObject? = known?[keyValue.key]
-                    if object?.keyValue != keyValue {
-                        object = pack(keyValue, kind, previous: object, abridgement)
+            for object in unread { table.replace(object.key, with: object) }
+            for range in ranges {
+                var request = RangeRequest(range, revision: revision)
+                request.keysOnly = namesOnly.contains(kind)
+                request.isSerializable = revision > 0 && store.newestRevision != nil
+                var pages = RangePages(request)
+                while let page: RangeResponse = try await pages.next(from: store) {
+                    if revision == 0 { revision = page.revision }
+                    for keyValue in page.keyValues {
+                        var object: CachedObject? = known?[keyValue.key]
+                        if object?.keyValue != keyValue {
+                            object = pack(keyValue, kind, previous: object, abridgement)
+                        }
+                        if omitsData, let lean: CachedObject = object?.withoutData {
+                            large.replace(keyValue.key, with: lean)
+                            object = lean
+                        }
+                        table.replace(keyValue.key, with: object)
                     }
-                    table.replace(keyValue.key, with: object)
                 }
             }
             (tables[kind], abridged[kind]) = (table, abridgement)
+            if omitsData, table.omitsData { omitting.insert(kind) }
         }
-        withState { [tables, abridged, revision] state in
+        withState { [tables, abridged, omitting, revision] state in
             // A kind that has got a reader of whole objects meanwhile stays missing.
-            let valid = tables.filter { state.kinds[$0.key]?.abridgement === abridged[$0.key] }
+            let valid: [ResourceKind: ObjectTable] = tables.filter { kind, _ in
+                let cached: CachedKind? = state.kinds[kind]
+                return cached?.abridgement === abridged[kind]
+                    && !(cached?.keepsData == true && omitting.contains(kind))
+            }
             state.install(valid, at: revision)
         }
         return revision
     }
 
-    private func decode(_ batch: WatchBatch) -> CacheBatch {
+    /// Only a local store is quick enough to read large values from for each list.
+    private func mayOmitData(of kind: ResourceKind) -> Bool {
+        OmittedData.kinds.contains(kind) && !namesOnly.contains(kind)
+            && store.newestRevision != nil && withState { $0.kinds[kind]?.keepsData != true }
+    }
+
+    private func apply(_ batch: WatchBatch, _ large: inout LargeObjects) {
         var events: [CacheEvent] = []
+        var withoutData: [CachedObject: CachedObject] = [:]
         for event in batch.events {
-            let key: Bytes = event.keyValue.key
-            let found: (ResourceKind, CachedObject?, Abridgement?)? = state.withLock { state in
-                guard let kind: ResourceKind = state.kind(of: key) else { return nil }
-                let cached: CachedKind? = state.kinds[kind]
-                return (kind, cached?.table[key], cached?.abridgement)
+            let decoded: CacheEvent? = decode(event)
+            var lean: CachedObject?
+            if let kind = LargeObjects.kind(of: event.keyValue), mayOmitData(of: kind) {
+                let whole: CachedObject = decoded?.new ?? CachedObject(event.keyValue, kind: kind)
+                lean = whole.withoutData
+                if decoded != nil { withoutData[whole] = lean }
             }
-            guard let (kind, previous, abridgement) = found else { continue }
-            let new: CachedObject? =
-                event.kind == .put
-                ? pack(event.keyValue, kind, previous: previous, abridgement) : nil
-            events.append(
-                CacheEvent(kind: kind, key: key, revision: event.keyValue.modRevision, new: new))
+            large.replace(event.keyValue.key, with: lean)
+            if let decoded { events.append(decoded) }
         }
-        return CacheBatch(events: events, revision: batch.revision)
+        withState { [events, withoutData] in
+            $0.apply(CacheBatch(events: events, revision: batch.revision), withoutData: withoutData)
+        }
+    }
+
+    /// Nil unless its kind is requested.
+    private func decode(_ event: Event) -> CacheEvent? {
+        let key: Bytes = event.keyValue.key
+        let found: (ResourceKind, CachedObject?, Abridgement?)? = state.withLock { state in
+            guard let kind: ResourceKind = state.kind(of: key) else { return nil }
+            let cached: CachedKind? = state.kinds[kind]
+            return (kind, cached?.table[key], cached?.abridgement)
+        }
+        guard let (kind, previous, abridgement) = found else { return nil }
+        let new: CachedObject? =
+            event.kind == .put ? pack(event.keyValue, kind, previous: previous, abridgement) : nil
+        return CacheEvent(kind: kind, key: key, revision: event.keyValue.modRevision, new: new)
     }
 
     private func pack(

@@ -32,22 +32,32 @@ struct FeedState: Sendable {
     }
 
     /// Requests the kind, and keeps it for a while.
-    mutating func use(_ kind: ResourceKind, as abridgement: Abridgement? = nil) -> CachedKind {
-        let cached: CachedKind = request(kind, as: abridgement)
+    mutating func use(
+        _ kind: ResourceKind, as abridgement: Abridgement? = nil, needsData: Bool = true
+    ) -> CachedKind {
+        let cached: CachedKind = request(kind, as: abridgement, needsData: needsData)
         // Other cores read this memory, so it is written only when it changes.
         if cached.sweepsLeft != limits.idleSweeps { cached.sweepsLeft = limits.idleSweeps }
         return cached
     }
 
-    /// Every reader gets its table here, and so never one that is abridged against its wish.
-    mutating func request(_ kind: ResourceKind, as abridgement: Abridgement?) -> CachedKind {
+    /// Every reader gets its table here, and so never one that is abridged or omits data against
+    /// its wish.
+    mutating func request(
+        _ kind: ResourceKind, as abridgement: Abridgement?, needsData: Bool = true
+    ) -> CachedKind {
         if let known: CachedKind = kinds[kind] {
             if known.abridgement != nil, known.abridgement !== abridgement {
                 reload(kind, known, as: nil)
             }
+            if needsData, !known.keepsData {
+                known.keepsData = true
+                if known.table.omitsData { reload(kind, known, as: nil) }
+            }
             return known
         }
         let cached = CachedKind(holder: holder)
+        cached.keepsData = needsData
         kinds[kind] = cached
         if isDriven {
             (cached.isLoaded, cached.version) = (true, max(1, version))
@@ -60,7 +70,7 @@ struct FeedState: Sendable {
         return cached
     }
 
-    /// Lists a kind that has no watches again. Its subscriptions continue from a snapshot.
+    /// Lists a kind again. Its watches continue from the store, and subscriptions from a snapshot.
     private mutating func reload(
         _ kind: ResourceKind, _ cached: CachedKind, as abridgement: Abridgement?
     ) {
@@ -68,9 +78,17 @@ struct FeedState: Sendable {
         (cached.isLoaded, cached.version) = (false, 0)
         if !missing.contains(kind) { missing.append(kind) }
         needsTask = true
+        detachWatches(of: cached)
         for (inbox, wanted) in subscriptions where wanted.contains(kind) {
             inbox.isAttached = false
             _ = inbox.take()
+        }
+    }
+
+    private mutating func detachWatches(of cached: CachedKind) {
+        for inbox in cached.inboxes {
+            cached.detach(inbox, at: revision)
+            woken.append(inbox.wakeup)
         }
     }
 
@@ -78,7 +96,7 @@ struct FeedState: Sendable {
     mutating func version(of wanted: [ResourceKind]) -> UInt64? {
         var sum: UInt64 = 0
         for kind in wanted {
-            let one: UInt64 = use(kind).version
+            let one: UInt64 = use(kind, needsData: false).version
             guard one > 0 else { return nil }
             sum &+= one
         }
@@ -138,7 +156,8 @@ struct FeedState: Sendable {
     }
 
     /// Applies whole commits. An inbox that is full takes none of their events.
-    mutating func apply(_ batch: CacheBatch) {
+    /// `withoutData` has what a table may keep in place of a new object, which watches get whole.
+    mutating func apply(_ batch: CacheBatch, withoutData: [CachedObject: CachedObject] = [:]) {
         version += 1
         for inbox in subscriptions.keys where inbox.byteCount > limits.subscriptionBytes {
             inbox.isAttached = false
@@ -146,7 +165,10 @@ struct FeedState: Sendable {
         }
         for var event in batch.events {
             guard let cached: CachedKind = kinds[event.kind], cached.isLoaded else { continue }
-            event.old = cached.table.replace(event.key, with: event.new)
+            let kept: CachedObject? = event.new.map {
+                cached.keepsData ? $0 : withoutData[$0] ?? $0
+            }
+            event.old = cached.table.replace(event.key, with: kept)
             cached.changedKeys?.note(event.key, at: version)
             cached.lastChange = event.revision
             cached.version = version
@@ -181,12 +203,7 @@ struct FeedState: Sendable {
     mutating func interrupt(_ error: StoreError?) {
         isLive = false
         if let error { failures = (failures.count + 1, error) }
-        for cached in kinds.values {
-            for inbox in cached.inboxes {
-                cached.detach(inbox, at: revision)
-                woken.append(inbox.wakeup)
-            }
-        }
+        for cached in kinds.values { detachWatches(of: cached) }
         for inbox in subscriptions.keys {
             inbox.isAttached = false
             _ = inbox.take()
@@ -195,8 +212,8 @@ struct FeedState: Sendable {
     }
 
     /// What is queued for a watch, or nil if it has to read from the store.
-    mutating func poll(watch inbox: Inbox, _ kind: ResourceKind) -> CacheBatch? {
-        let cached: CachedKind = use(kind)
+    mutating func poll(watch inbox: Inbox, _ kind: ResourceKind, needsData: Bool) -> CacheBatch? {
+        let cached: CachedKind = use(kind, needsData: needsData)
         if !inbox.isAttached, isLive, cached.isLoaded, inbox.position >= cached.lastChange {
             cached.attach(inbox)
         }

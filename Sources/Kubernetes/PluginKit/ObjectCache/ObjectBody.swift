@@ -26,10 +26,13 @@ final class ObjectBody: Sendable {
     let protobufBytes: Atomic<Int32> = Atomic(0)
     /// What a table shows of a large value, which would have to be searched to its end.
     let columns: Bytes?
+    /// Set if `bytes` are the value without its data.
+    let omitted: OmittedData?
 
     init(
         _ bytes: Bytes, size: Int, fields: IndexedFields, template: Template? = nil,
-        isAbridged: Bool = false, columns: Bytes? = nil, documents: DecodedDocuments?
+        isAbridged: Bool = false, columns: Bytes? = nil, omitted: OmittedData? = nil,
+        documents: DecodedDocuments?
     ) {
         self.bytes = bytes
         self.size = size
@@ -37,10 +40,15 @@ final class ObjectBody: Sendable {
         self.template = template
         self.isAbridged = isAbridged
         self.columns = columns
+        self.omitted = omitted
         self.documents = documents
     }
 
     var value: Bytes { template?.value(bytes, size: size) ?? bytes }
+
+    func note(protobufBytes count: Int) {
+        protobufBytes.store(Int32(exactly: count) ?? 0, ordering: .relaxed)
+    }
 
     /// About the memory of the decoded document, apart from what it shares with its template's.
     var documentBytes: Int { template == nil ? 4 * size : min(4 * size, 1024 + 8 * bytes.count) }

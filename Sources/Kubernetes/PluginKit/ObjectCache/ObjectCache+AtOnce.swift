@@ -26,8 +26,8 @@ extension ObjectCache {
         }
     }
 
-    /// For each key, its whole object if the cache holds just that revision of it. Nil unless the
-    /// kind is loaded and follows the store. Asking does not load it.
+    /// For each key, its object if the cache holds just that revision of it, perhaps without its
+    /// data. Nil unless the kind is loaded and follows the store. Asking does not load it.
     package func held(_ kind: ResourceKind, _ keys: [KeyValue]) -> [CachedObject?]? {
         feed(kind).withState { state -> [CachedObject?]? in
             guard state.isLive, let cached = state.kinds[kind], cached.isLoaded,
@@ -48,15 +48,17 @@ extension ObjectCache {
     /// Nil also if the kind is not loaded yet.
     public func peek(_ kind: ResourceKind, namespace: String, name: String) -> CachedObject? {
         let key: [UInt8] = kind.key(namespace: namespace, name: name)
-        return feed(kind).withState { $0.use(kind).table[key] }
+        return feed(kind).withState { state in
+            let found: CachedObject? = state.use(kind, needsData: false).table[key]
+            return found?.omitsData == true ? state.use(kind).table[key] : found
+        }
     }
 
     /// Whether the object is still as it was when it was stamped.
     public func holds(_ stamp: Stamp) -> Bool {
         feed(stamp.kind).withState { state in
-            guard let object: CachedObject = state.use(stamp.kind).table[stamp.key] else {
-                return false
-            }
+            let cached: CachedKind = state.use(stamp.kind, needsData: false)
+            guard let object: CachedObject = cached.table[stamp.key] else { return false }
             return object.revision == stamp.revision && object.uid == stamp.uid
         }
     }

@@ -83,17 +83,30 @@ public final class ObjectCache: Sendable {
     ) async throws(StoreError) -> CachedObject? {
         let key: Bytes = kind.key(namespace: namespace, name: name)
         let target: Int64 = try await revision(freshness, kind)
-        return try await feed(kind).read(kind, atLeast: target) { cached, _ -> CachedObject? in
-            cached.table[key]
+        let find: @Sendable (CachedKind, Int64) -> CachedObject? = { cached, _ in cached.table[key]
         }
+        // Only a large object makes the cache hold the data of all the others.
+        let found: CachedObject? = try await feed(kind).read(
+            kind, atLeast: target, needsData: false, find)
+        guard found?.omitsData == true else { return found }
+        return try await feed(kind).read(kind, atLeast: target, find)
     }
 
     public func list(
         _ selector: ObjectSelector, _ freshness: Freshness = .cached
     ) async throws(StoreError) -> CachedList {
+        try await list(selector, freshness, needsData: true)
+    }
+
+    /// Without `needsData`, the selector and the caller may get objects that omit their data.
+    package func list(
+        _ selector: ObjectSelector, _ freshness: Freshness, needsData: Bool
+    ) async throws(StoreError) -> CachedList {
         let kind: ResourceKind = selector.kind
         let target: Int64 = try await revision(freshness, kind)
-        var list: CachedList = try await feed(kind).read(kind, atLeast: target) { cached, at in
+        var list: CachedList = try await feed(kind).read(
+            kind, atLeast: target, needsData: needsData
+        ) { cached, at in
             if cached.table.count == 0 { return CachedList(objects: [], revision: at) }
             var smallest: (index: ObjectIndex, key: String, count: Int)?
             for (index, key) in selector.buckets {
@@ -127,7 +140,9 @@ public final class ObjectCache: Sendable {
     ) async throws(StoreError) {
         guard let first: ResourceKind = kinds.first else { return }
         let target: Int64 = try await revision(freshness, first)
-        for kind in kinds { try await feed(kind).read(kind, atLeast: target) { _, _ in } }
+        for kind in kinds {
+            try await feed(kind).read(kind, atLeast: target, needsData: false) { _, _ in }
+        }
     }
 
     /// A number that grows whenever an object of these kinds changes; nil until all are loaded.
@@ -138,7 +153,7 @@ public final class ObjectCache: Sendable {
         }
         var sum: UInt64 = 0
         for kind in kinds {
-            let version: UInt64 = feed(kind).withState { $0.use(kind).version }
+            let version: UInt64 = feed(kind).withState { $0.use(kind, needsData: false).version }
             guard version > 0 else { return nil }
             sum &+= version
         }

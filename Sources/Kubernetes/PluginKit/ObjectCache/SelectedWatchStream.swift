@@ -6,7 +6,7 @@ extension ObjectCache {
     public func storeWatch(_ request: WatchRequest, _ selector: ObjectSelector) -> any WatchStream {
         let start: Int64? =
             request.startRevision > 0 ? request.startRevision - 1 : store.newestRevision
-        return SelectedWatchStream(CacheWatch(self, selector, after: start ?? -1), request)
+        return SelectedWatchStream(watch(selector, after: start ?? -1), request)
     }
 }
 

@@ -7,6 +7,8 @@ import Store
 struct ReadItem: Sendable {
     enum Source: Sendable {
         case cached(CachedObject)
+        /// An object that omits its data, with its whole value from the store.
+        case completed(CachedObject, Bytes)
         case unverified(Bytes)
         case verified(Bytes)
     }
@@ -34,29 +36,45 @@ struct ReadItem: Sendable {
         source = .verified(item.stored.value)
     }
 
+    var cachedObject: CachedObject? {
+        switch source {
+        case .cached(let object), .completed(let object, _): object
+        case .unverified, .verified: nil
+        }
+    }
+
+    /// Its object, if the whole value has yet to be read from the store.
+    var objectWithoutData: CachedObject? {
+        if case .cached(let object) = source, object.omitsData { object } else { nil }
+    }
+
     var valueBytes: Int {
         switch source {
-        case .cached(let object): object.valueBytes
+        case .cached(let object), .completed(let object, _): object.valueBytes
         case .unverified(let value), .verified(let value): value.count
         }
     }
 
     var checksum: UInt32 {
         switch source {
-        case .cached(let object): object.checksum
+        case .cached(let object), .completed(let object, _): object.checksum
         case .unverified(let value), .verified(let value):
             value.count < StoredValue.headerBytes ? 0 : StoredValue.checksum(inHeader: value)
         }
     }
 
     /// Throws if the value is damaged, or encrypted with a key that this server lacks.
-    func stored(as kind: ResourceKind) throws(APIError) -> StoredItem {
+    /// Without `needsData`, the entries of a large Secret or ConfigMap may be null.
+    func stored(as kind: ResourceKind, needsData: Bool = true) throws(APIError) -> StoredItem {
+        guard !needsData || objectWithoutData == nil else {
+            throw .internalError("key \(key.readable): its data was not read from the store")
+        }
         do throws(StoredValueError) {
             let stored: StoredValue =
                 switch source {
                 case .cached(let object): StoredValue(verified: object.keyValue.value)
                 case .unverified(let value): try StoredValue(value)
-                case .verified(let value): StoredValue(verified: value)
+                case .verified(let value), .completed(_, let value): StoredValue(verified: value)
                 }
             guard !stored.isSealed else { throw .sealed }
             return StoredItem(kind: kind, stored: stored, revision: shownRevision)

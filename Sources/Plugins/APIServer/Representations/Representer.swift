@@ -41,6 +41,11 @@ struct Representer: Sendable {
             ? [] : Bytes(#"\#(partial)\#(wanted.metaVersion)","metadata":"#.utf8)
     }
 
+    /// Whether the client gets more of an object than its metadata and its table's cells.
+    var showsData: Bool {
+        wanted.form == .full || wanted.form == .table && wanted.includedObject == .object
+    }
+
     /// A response with one object.
     func body(_ item: ReadItem) throws(APIError) -> Bytes {
         switch wanted.media {
@@ -83,7 +88,7 @@ struct Representer: Sendable {
         guard wanted.media == .protobuf else { return nil }
         if let part: ArraySlice<UInt8> = metadataOfWhole(item) { return .whole(part) }
         if let known: EncodedObject = cachedMessage(item) { return known }
-        guard isLong(item), case .cached(let object) = item.source,
+        guard isLong(item), case .cached(let object) = item.source, !object.omitsData,
             case .outline(let outline)? = cache?.content(key(.outline, item))
         else { return nil }
         return EncodedObject(outline, of: object.keyValue.value)
@@ -163,6 +168,9 @@ struct Representer: Sendable {
     private func outlined(_ item: ReadItem) throws(APIError) -> EncodedObject? {
         guard kind.storageKind === kind, ProtobufOutline.suits(kind.message) else { return nil }
         let source: StoredItem = try item.stored(as: kind)
+        if let known: ProtobufOutline = item.cachedObject?.outline {
+            return EncodedObject(known, of: source.stored.value)
+        }
         let key: RepresentationCache.Key = key(.outline, item)
         if case .outline(let known)? = cache?.content(key) {
             return EncodedObject(known, of: source.stored.value)
@@ -258,12 +266,12 @@ struct Representer: Sendable {
     private func make(_ form: Form, _ item: ReadItem, _ memo: TranscodingMemo?) throws(APIError)
         -> Bytes
     {
-        let source: StoredItem = try item.stored(as: kind)
+        if form == .columns, let known: Bytes = item.cachedObject?.columns { return known }
+        let needsData: Bool = form != .columns && form != .metadata && form != .metadataProtobuf
+        let source: StoredItem = try item.stored(as: kind, needsData: needsData)
         switch form {
         case .converted: return source.stored.value
-        case .columns:
-            if case .cached(let object) = item.source, let known = object.columns { return known }
-            return kind.rules.table.excerpt.text(of: source.stored)
+        case .columns: return kind.rules.table.excerpt.text(of: source.stored)
         case .json: return try source.text()
         case .listItem:
             if kind.storageKind === kind, source.revision > 0,

@@ -18,6 +18,10 @@ struct ListCursor: Sendable {
     var cached: ArraySlice<CachedObject> = []
     var fetched: ArraySlice<KeyValue> = []
     var unfetched: RangePages?
+    /// The revision at which the cached objects were selected.
+    var cachedAt: Int64 = 0
+    /// If false, large Secrets and ConfigMaps may come without their data.
+    var needsData: Bool
 
     init(_ service: ResourceService, _ context: RequestContext, isWatch: Bool) throws(APIError) {
         self.service = service
@@ -25,6 +29,7 @@ struct ListCursor: Sendable {
         options = try ResourceVersionOptions(context.query, isWatch: isWatch)
         representer = Representer(
             context.kind, as: context.representation, cache: service.representations, for: .list)
+        needsData = representer.showsData
     }
 
     var isAtEnd: Bool {
@@ -33,22 +38,33 @@ struct ListCursor: Sendable {
 
     /// Whether encoding the rest could hold up an event loop.
     var isLong: Bool {
-        unfetched != nil || cached.count + fetched.count > 16
-            || cached.contains { $0.valueBytes > 32 << 10 }
-            || fetched.contains { $0.value.count > 32 << 10 }
+        guard unfetched == nil, cached.count + fetched.count <= 64 else { return true }
+        let bytes: Int = cached.reduce(0) {
+            $0 + (!needsData && $1.omitsData ? $1.heldBytes : $1.valueBytes)
+        }
+        return fetched.reduce(bytes) { $0 + $1.value.count } > Self.batchBytes
     }
 
-    /// Items in the served version. May be empty before the end.
-    mutating func next() async throws(APIError) -> [ReadItem] {
+    /// Items in the served version. May be empty before the end. After its first item, a batch of
+    /// cached objects also ends before one for which `isBoundary` holds.
+    mutating func next(until isBoundary: (CachedObject) -> Bool = { _ in false })
+        async throws(APIError) -> [ReadItem]
+    {
         if cached.isEmpty, fetched.isEmpty, let request: RangeRequest = unfetched?.request {
             let response = try await service.firstRange(request, options, isPinned: true)
             fetched = response.keyValues.filter(selection.matches)[...]
             unfetched?.advance(past: response)
         }
-        let items: [ReadItem] =
+        var items: [ReadItem] =
             cached.isEmpty
-            ? Self.take(&fetched) { $0.value.count }.map(ReadItem.init)
-            : Self.take(&cached) { $0.valueBytes }.map(ReadItem.init)
+            ? Self.take(&fetched, size: { $0.value.count }, until: { _ in false }).map(
+                ReadItem.init)
+            : Self.take(&cached, size: { $0.valueBytes }, until: isBoundary).map(ReadItem.init)
+        for index in items.indices where needsData {
+            guard let object: CachedObject = items[index].objectWithoutData else { continue }
+            let value: Bytes = try await service.value(of: object, listedAt: cachedAt)
+            items[index].source = .completed(object, value)
+        }
         return try await selection.presented(items, by: representer)
     }
 
@@ -78,13 +94,13 @@ struct ListCursor: Sendable {
         unfetched = rest.range.start.lexicographicallyPrecedes(key) ? RangePages(rest) : nil
     }
 
-    private static func take<Item>(_ items: inout ArraySlice<Item>, size: (Item) -> Int)
-        -> ArraySlice<Item>
-    {
+    private static func take<Item>(
+        _ items: inout ArraySlice<Item>, size: (Item) -> Int, until isBoundary: (Item) -> Bool
+    ) -> ArraySlice<Item> {
         var bytes: Int = 0
         let batch: ArraySlice<Item> = items.prefix { item in
             defer { bytes += size(item) }
-            return bytes < batchBytes
+            return bytes == 0 || bytes < batchBytes && !isBoundary(item)
         }
         // An empty slice would keep its whole array alive.
         items = batch.count == items.count ? [] : items.dropFirst(batch.count)

@@ -57,8 +57,10 @@ struct ListRemainder: Sendable {
                 }
             } else if !cursor.isAtEnd {
                 if takeCachedElements() { continue }
-                try await offLoop(if: cursor.isLong) {
-                    () async throws(APIError) in try await encodeBatch()
+                // An object with an outline is only read, which costs less on the sending core.
+                let isOutlined: Bool = notesSizes && cursor.cached.first?.outline != nil
+                try await offLoop(if: !isOutlined && cursor.isLong) { () async throws(APIError) in
+                    try await encodeBatch { isOutlined && $0.outline == nil }
                 }
             } else {
                 guard wanted.media != .protobuf || bytesLeft == 0 else {
@@ -99,8 +101,10 @@ struct ListRemainder: Sendable {
         return count > 0
     }
 
-    private mutating func encodeBatch() async throws(APIError) {
-        let items: [ReadItem] = try await cursor.next()
+    private mutating func encodeBatch(until isBoundary: (CachedObject) -> Bool)
+        async throws(APIError)
+    {
+        let items: [ReadItem] = try await cursor.next(until: isBoundary)
         let memo: TranscodingMemo? = cursor.representer.memo(count: items.count)
         for element in try encode(items, memo) { add(element) }
         parts.reverse()
@@ -122,7 +126,9 @@ struct ListRemainder: Sendable {
                 isHolding = false
                 continue
             }
-            let items: [ReadItem] = try await ahead.next()
+            let items: [ReadItem] = try await ahead.next {
+                notesSizes && $0.protobufBytes != nil
+            }
             guard isHolding || wanted.media == .protobuf else { continue }
             if memo == nil { memo = cursor.representer.memo(count: items.count) }
             let batch: [EncodedObject] = try encode(items, memo)
@@ -150,9 +156,7 @@ struct ListRemainder: Sendable {
         let (representer, notesSizes): (Representer, Bool) = (cursor.representer, notesSizes)
         return try items.map { item throws(APIError) in
             let element: EncodedObject = try representer.element(item, memo: memo)
-            if notesSizes, case .cached(let object) = item.source {
-                object.note(protobufBytes: element.count)
-            }
+            if notesSizes { item.cachedObject?.note(protobufBytes: element.count) }
             return element
         }
     }

@@ -48,9 +48,10 @@ extension ResourceService {
         // All names are read first, so that a compaction cannot end the deletion halfway.
         var names: [(namespace: String, name: String)] = []
         var ahead: ListCursor = cursor
+        ahead.needsData = false
         while !ahead.isAtEnd {
             for item in try await ahead.next() {
-                let object: Object = try item.stored(as: context.kind).object()
+                let object: Object = try item.stored(as: context.kind, needsData: false).object()
                 names.append((object.namespace, object.name))
             }
         }

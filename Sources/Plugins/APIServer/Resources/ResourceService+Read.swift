@@ -62,6 +62,7 @@ extension ResourceService {
             try await prefersCache(cursor, limit: limit),
             let list: CachedList = try await cachedList(selection, options)
         {
+            cursor.cachedAt = list.revision
             if selection.servedTest != nil {
                 cursor.cached = list.objects[...]
                 return try await servedPage(&cursor, limit: limit, at: list.revision)
@@ -129,15 +130,16 @@ extension ResourceService {
         // Version 0 must be served without a quorum, which loading a kind may need.
         if options.version == 0, cache.version(of: [selection.selector.kind]) == nil { return nil }
         let selector: ObjectSelector = selection.selector
-        // Sorting a few objects costs less than leaving the event loop.
+        // Selecting and sorting a few objects costs less than leaving the event loop.
         let count: Int? =
-            selection.isEverything
+            selection.readsNoValue && !selection.isIndexed
             ? cache.followedCount(selector.kind, namespace: selector.namespace) : nil
         do throws(StoreError) {
             let list: CachedList = try await offLoop(
                 if: !selection.isIndexed && count ?? .max > 256
             ) { () async throws(StoreError) in
-                try await cache.list(selector, options.version == nil ? .current : .local)
+                try await cache.list(
+                    selector, options.version == nil ? .current : .local, needsData: false)
             }
             return list.revision >= options.version ?? 0 ? list : nil
         } catch {
@@ -178,7 +180,7 @@ extension ResourceService {
             if options.exactVersion(limit: asked) == nil,
                 let held = try await heldObjects(response.keyValues, at: request.revision, cursor)
             {
-                cursor.cached = held[...]
+                (cursor.cached, cursor.cachedAt) = (held[...], request.revision)
             } else {
                 cursor.unfetched = pages
             }

@@ -26,7 +26,7 @@ extension ResourceService {
         defer { metrics.watchEnded() }
         guard let output: any WatchOutput = try await context.startWatch(on: writer) else { return }
         var session = WatchSession(
-            selection: selection, representer: initial.representer, output: output,
+            service: self, selection: selection, representer: initial.representer, output: output,
             backlog: context.backlog)
         do {
             try await offLoop(if: initial.isLong) {
@@ -35,7 +35,8 @@ extension ResourceService {
             }
             if isStreamingList { try await session.sendBookmark(start, endsInitial: true) }
             try await session.flush()
-            let changes: CacheWatch = cache.watch(selection.selector, after: start)
+            let changes: CacheWatch = cache.watch(
+                selection.selector, after: start, needsData: false)
             // A watch that waits for the store does not notice that its task is cancelled.
             try await withTaskCancellationHandler {
                 try await follow(
@@ -67,7 +68,7 @@ extension ResourceService {
         guard cursor.selection.selector.range.end != .single,
             let list: CachedList = try await cachedList(cursor.selection, cursor.options)
         else { return try await collect(&cursor, limit: 0, token: nil).revision }
-        cursor.cached = list.objects[...]
+        (cursor.cached, cursor.cachedAt) = (list.objects[...], list.revision)
         return list.revision
     }
 

@@ -13,6 +13,8 @@ struct Selection: Sendable {
     let range: KeyRange
     let selector: ObjectSelector
     let isEverything: Bool
+    /// Whether the cache selects by its indexed fields alone, without reading any value.
+    let readsNoValue: Bool
     /// The part of the selectors that a custom resource can answer only in the served version.
     let servedTest: (@Sendable (StoredValue) -> Bool)?
 
@@ -50,7 +52,11 @@ struct Selection: Sendable {
         let showsStoredLabels: Bool = kind.custom?.showsStoredLabels ?? true
         servedTest =
             kind.custom == nil ? nil : Self.test(fields, showsStoredLabels ? .everything : labels)
-        if !fields.isEverything, kind.custom == nil { filter = Self.filter(fields, kind) }
+        var readsValue: Bool = false
+        if !fields.isEverything, kind.custom == nil {
+            (filter, readsValue) = Self.filter(fields, kind)
+        }
+        readsNoValue = !readsValue
         selector = ObjectSelector(
             kind.storageKind, namespace: namespace, name: name, node: node,
             labels: showsStoredLabels ? labels : .everything, filter: filter)
@@ -109,7 +115,7 @@ struct Selection: Sendable {
     }
 
     private static func filter(_ fields: FieldSelector, _ kind: ResourceKind)
-        -> @Sendable (CachedObject) -> Bool
+        -> (test: @Sendable (CachedObject) -> Bool, readsValue: Bool)
     {
         var indexed: [@Sendable (CachedObject) -> Bool] = []
         var others = FieldSelector()
@@ -126,10 +132,11 @@ struct Selection: Sendable {
             default: others.requirements.append(term)
             }
         }
-        return { [indexed, rest = test(others)] object in
+        let all: @Sendable (CachedObject) -> Bool = { [indexed, rest = test(others)] object in
             object.isValid && indexed.allSatisfy { $0(object) }
                 && rest?(StoredValue(verified: object.keyValue.value)) != false
         }
+        return (all, !others.isEverything)
     }
 
     private static func takeEquality(_ field: String, from fields: inout FieldSelector) -> String? {

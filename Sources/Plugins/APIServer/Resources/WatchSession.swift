@@ -5,6 +5,7 @@ import Objects
 
 /// Writes the events of one watch to its client, several in each write where it can.
 struct WatchSession {
+    private let service: ResourceService
     let selection: Selection
     var kind: ResourceKind { selection.kind }
     private var representer: Representer
@@ -16,9 +17,10 @@ struct WatchSession {
     private var out: Bytes = []
 
     init(
-        selection: Selection, representer: Representer, output: any WatchOutput,
-        backlog: LoopBacklog?
+        service: ResourceService, selection: Selection, representer: Representer,
+        output: any WatchOutput, backlog: LoopBacklog?
     ) {
+        self.service = service
         self.backlog = backlog
         self.selection = selection
         self.representer = representer
@@ -36,6 +38,14 @@ struct WatchSession {
         guard var item: ReadItem = new ?? old else { return }
         item.shownRevision = event.revision
         if mustWait { try await waitForLoop() }
+        if let object: CachedObject = item.objectWithoutData, representer.showsData {
+            do {
+                let value: Bytes = try await service.value(of: object, replacedAt: event.revision)
+                item.source = .verified(value)
+            } catch {
+                try await end(with: error)
+            }
+        }
         try await send(new == nil ? "DELETED" : old == nil ? "ADDED" : "MODIFIED", item)
     }
 

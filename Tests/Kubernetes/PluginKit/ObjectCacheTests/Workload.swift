@@ -26,6 +26,8 @@ final class UnreliableStore: Store {
 
     var inner: KeyspaceStore { current.withLock { $0 } }
     private let current: Locked<KeyspaceStore>
+    /// Of the values that ranges have returned.
+    let readBytes = Counter()
     private let isOldEtcd: Bool
     private let feeds = Locked<[any WatchStream]>([])
 
@@ -55,7 +57,11 @@ final class UnreliableStore: Store {
         return watch
     }
     func range(_ request: RangeRequest, _ done: @escaping Completion<RangeResponse>) {
-        inner.range(request, done)
+        inner.range(request) { [self] result in
+            let found: [KeyValue] = (try? result.get().keyValues) ?? []
+            readBytes.add(found.reduce(0) { $0 + $1.value.count })
+            done(result)
+        }
     }
     func transaction(
         _ request: TransactionRequest, _ done: @escaping Completion<TransactionResponse>
