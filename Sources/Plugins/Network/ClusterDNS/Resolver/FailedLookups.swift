@@ -13,6 +13,23 @@ package struct FailedLookups: Sendable {
         var last: MonotonicTime
         /// The tries of one lookup count once.
         var rounds: Int = 1
+
+        /// Whether a name in wire format has the same first label.
+        func isFor(_ other: Span<UInt8>) -> Bool {
+            let own: Span<UInt8> = name.span
+            let length: Int = Int(own[0]) + 1
+            let count: Int = min(own.count, length)
+            guard count == min(other.count, length) else { return false }
+            for index in 0..<count where own[index] != other[index] { return false }
+            return true
+        }
+
+        mutating func noteFailure(of tried: ArraySlice<UInt8>, at time: MonotonicTime) {
+            if tried.count < name.count { name = Bytes(tried) }
+            if time.milliseconds(since: last) >= roundMilliseconds {
+                (last, rounds) = (time, rounds + 1)
+            }
+        }
     }
 
     private static let headerBytes: Int = 12
@@ -22,8 +39,8 @@ package struct FailedLookups: Sendable {
     private static let graceMilliseconds: UInt64 = 40_000
     private static let memoryMilliseconds: UInt64 = 45_000
 
-    /// By client and first label.
-    private var streaks: [IPAddress: [Bytes: Streak]] = [:]
+    /// A client's streaks differ in their first labels.
+    private var streaks: [IPAddress: [Streak]] = [:]
 
     package init() {}
 
@@ -31,30 +48,28 @@ package struct FailedLookups: Sendable {
     package mutating func note(
         _ reply: Bytes, to client: IPAddress, now: @autoclosure () -> MonotonicTime
     ) {
-        guard reply.count > Self.headerBytes else { return }
-        let isSuccess: Bool = reply[3] & 0x0F == 0
-        if isSuccess, streaks[client] == nil { return }
-        let question: ArraySlice<UInt8> = reply[Self.headerBytes...]
-        guard let end = question.firstIndex(of: 0), question[end...].starts(with: [0, 0, 1]) else {
-            return
-        }
-        let name: ArraySlice<UInt8> = question[...end]
-        let label = Bytes(name.prefix(Int(reply[Self.headerBytes]) + 1))
-        if isSuccess {
-            streaks[client]?[label] = nil
-        } else if var streak = streaks[client]?[label] {
-            let time: MonotonicTime = now()
-            if name.count < streak.name.count { streak.name = Bytes(name) }
-            if time.milliseconds(since: streak.last) >= Self.roundMilliseconds {
-                (streak.last, streak.rounds) = (time, streak.rounds + 1)
+        let bytes: Span<UInt8> = reply.span
+        guard bytes.count > Self.headerBytes else { return }
+        let isSuccess: Bool = bytes[3] & 0x0F == 0
+        if isSuccess, streaks.isEmpty { return }
+        var end: Int = Self.headerBytes
+        while end < bytes.count, bytes[end] != 0 { end += 1 }
+        guard end + 2 < bytes.count, bytes[end + 1] == 0, bytes[end + 2] == 1 else { return }
+        let range: Range<Int> = Self.headerBytes..<end + 1
+        let name: Span<UInt8> = bytes.extracting(range)
+        let slot: [IPAddress: [Streak]].Index? = streaks.index(forKey: client)
+        if let slot, let index = streaks.values[slot].firstIndex(where: { $0.isFor(name) }) {
+            if isSuccess {
+                streaks.values[slot].remove(at: index)
+            } else {
+                streaks.values[slot][index].noteFailure(of: reply[range], at: now())
             }
-            streaks[client]?[label] = streak
-        } else if streaks.count < Self.clientsMax,
-            streaks[client]?.count ?? 0 < Self.namesPerClientMax
+        } else if !isSuccess, streaks.count < Self.clientsMax,
+            slot.map({ streaks.values[$0].count }) ?? 0 < Self.namesPerClientMax
         {
             let time: MonotonicTime = now()
-            streaks[client, default: [:]][label] = Streak(
-                name: Bytes(name), first: time, last: time)
+            streaks[client, default: []].append(
+                Streak(name: Bytes(reply[range]), first: time, last: time))
         }
     }
 
@@ -62,13 +77,13 @@ package struct FailedLookups: Sendable {
     package mutating func faults(now: MonotonicTime) -> [NetworkFault] {
         streaks = streaks.compactMapValues { all in
             let kept = all.filter {
-                now.milliseconds(since: $0.value.last) < Self.memoryMilliseconds
+                now.milliseconds(since: $0.last) < Self.memoryMilliseconds
             }
             return kept.isEmpty ? nil : kept
         }
         var result: [NetworkFault] = []
         for (client, all) in streaks {
-            for streak in all.values
+            for streak in all
             where streak.rounds >= 3
                 && streak.last.milliseconds(since: streak.first) >= Self.graceMilliseconds
             {
