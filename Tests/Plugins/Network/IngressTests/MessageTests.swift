@@ -116,6 +116,67 @@ struct MessageTests {
         }
     }
 
+    /// Why a field is refused, by the plain reading of RFC 9110, one byte at a time.
+    private func plainFault(of line: Bytes) -> String? {
+        guard let colon = line.firstIndex(of: 0x3a) else { return "header without a colon" }
+        let isToken: Bool = line[..<colon].allSatisfy { byte in
+            (0x21...0x7e).contains(byte) && !"\"(),/:;<=>?@[\\]{}".utf8.contains(byte)
+        }
+        let hasControl: Bool = line.contains { $0 == 0x7f || $0 < 0x20 && $0 != 0x09 }
+        return colon > 0 && isToken && !hasControl ? nil : "invalid header"
+    }
+
+    @Test(arguments: UInt64(0)..<3)
+    func `Fields are checked and copied as if byte by byte`(seed: UInt64) throws {
+        var random = SeededRandom(seed: seed)
+        let edges: Bytes = [0, 9, 0x0d, 0x1f, 0x20, 0x21, 0x3a, 0x7e, 0x7f, 0x80, 0x9f, 0xa0, 0xff]
+        var refused: Int = 0
+        for _ in 0..<1000 {
+            let length: Int = random.below(1 << random.below(56))
+            var head = Bytes("HTTP/1.1 200 OK\r\nContent-Length:\t0\(length) \n".utf8)
+            var expected = Bytes("HTTP/1.1 200 OK\r\n".utf8)
+            var fault: String?
+            for _ in 0...random.below(3) {
+                var line = Bytes(repeating: 0x61, count: 1 + random.below(12))
+                line += [0x3a] + Bytes(repeating: 0x62, count: random.below(30))
+                for _ in 0..<random.below(3) {
+                    line[random.below(line.count)] = edges[random.below(edges.count)]
+                }
+                head += line + (line.last != 0x0d && random.chance(1, in: 3) ? [10] : [13, 10])
+                expected += line + [13, 10]
+                fault = fault ?? plainFault(of: line)
+            }
+            expected += "Content-Length: \(length)\r\nServer: martlet\r\n".utf8
+            do {
+                let parsed = try ResponseHead(ByteBuffer(bytes: head + [10]), answersHead: false)
+                #expect(fault == nil && Bytes(buffer: parsed.text) == expected)
+            } catch let refusal as Refusal {
+                #expect(refusal.message == fault)
+                refused += 1
+            }
+        }
+        #expect((200...800).contains(refused))
+    }
+
+    @Test(arguments: [1, 100, 20_000])
+    func `The heads that grow the most are rewritten whole`(count: Int) throws {
+        func repeated(_ text: String) -> String { String(repeating: text, count: count) }
+        func rewritten(_ bytes: Bytes) throws -> String {
+            String(buffer: try RequestHead(ByteBuffer(bytes: bytes), from: origin).text)
+        }
+        let host: String = repeated("a")
+        #expect(
+            try rewritten(Bytes("A http://\(host) HTTP/1.0".utf8))
+                .contains("\r\nHost: \(host)\r\nX-Forwarded-Host: \(host)\r\n"))
+        #expect(
+            try rewritten(Bytes("A / HTTP/1.0\n\(repeated("a:\n"))".utf8))
+                .hasPrefix("A / HTTP/1.1\r\n\(repeated("a:\r\n"))Host: [::1]:80\r\n"))
+        let upgrade = Bytes("A / HTTP/1.0\nConnection:upgrade\nUpgrade:".utf8)
+        #expect(
+            try rewritten(upgrade + Bytes(repeating: 0xff, count: count))
+                .hasSuffix("\r\nUpgrade: \(repeated("\u{fffd}"))\r\n\r\n"))
+    }
+
     /// The bodies that llhttp finds; nil if it refuses the input.
     private func referenceBodies(_ input: ByteBuffer) -> [ByteBuffer]? {
         let channel = EmbeddedChannel(handler: ByteToMessageHandler(HTTPRequestDecoder()))

@@ -2,6 +2,13 @@ import Basics
 import HTTP
 import IngressRoutes
 
+extension Worker {
+    /// Whether the monitor wants to hear of an answer with this status. Of most it does not.
+    func watchesAnswer(_ status: Int) -> Bool {
+        status >= 500 || samplesLeft > 0 || monitor.wantsSuccesses
+    }
+}
+
 /// Tells the `RouteMonitor` how a client's request has ended.
 extension Exchange {
     /// Other statuses from 500 on blame the request.
@@ -14,10 +21,8 @@ extension Exchange {
     func noteAnswer(
         _ status: Int, refusal: Refusal?, head: ResponseHead? = nil, waitedSeconds: Int = 0
     ) {
+        guard isOfClient else { return }
         let monitor: RouteMonitor = worker.monitor
-        guard status >= 500 || worker.samplesLeft > 0 || monitor.wantsSuccesses, isOfClient else {
-            return
-        }
         let route: RouteName = routeName
         if Self.failures.contains(status) {
             guard !route.ingress.isEmpty, policy?.isClosed != true else { return }

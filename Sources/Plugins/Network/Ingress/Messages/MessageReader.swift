@@ -80,9 +80,7 @@ package struct MessageReader {
             return try nextBodyPart()
         case .trailers:
             guard let section = try nextSection() else { return nil }
-            var text = ByteBuffer()
-            try section.withWindow { _ = try FieldSection($0, isRequest: false, copyingTo: &text) }
-            return .end(trailers: text.withWindow { HTTPHeaders(lines: $0) })
+            return .end(trailers: try HTTPHeaders(trailers: section))
         }
     }
 
@@ -94,19 +92,10 @@ package struct MessageReader {
     /// The lines up to and including the first empty one.
     private mutating func nextSection() throws -> ByteBuffer? {
         var position = scanned
-        let isComplete = input?.withWindow { window in
-            while let offset = window.part(from: position).find(.lineFeed) {
-                var end = position + offset
-                position = end + 1
-                if end > 0, window[end - 1] == .carriageReturn { end -= 1 }
-                if end == 0 || window[end - 1] == .lineFeed { return true }
-            }
-            position = window.count
-            return false
-        }
+        let isComplete: Bool = input?.findSectionEnd(from: &position) ?? false
         guard position <= Self.headBytesMax else { throw Refusal(431, "headers exceed 64 KiB") }
-        scanned = isComplete == true ? 0 : position
-        return isComplete == true ? take(position) : nil
+        scanned = isComplete ? 0 : position
+        return isComplete ? take(position) : nil
     }
 
     /// Without its CRLF. A bare LF is refused here, because parsers disagree about it.

@@ -10,7 +10,7 @@ extension Exchange {
     /// A body without a length may be one half of a conversation, so it waits only where an
     /// annotation asks for that. An HTTP/2 backend needs no worker for a waiting stream.
     func holdsBody(for backend: Backend) -> Bool {
-        guard mayHoldBody, request.framing != .length(0) else { return false }
+        guard mayHoldBody, original.framing != .length(0) else { return false }
         mayHoldBody = false
         var isWanted: Bool = policy?.buffersRequests == true
         if case .length(let count) = request.framing {

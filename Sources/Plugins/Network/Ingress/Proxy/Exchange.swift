@@ -70,8 +70,8 @@ final class Exchange {
     private static let deliveriesMax = 3
 
     let original: RequestHead
-    /// As the backend gets it.
-    var request: RequestHead
+    /// Nil while the backend gets `original`. Only its text can differ.
+    private var rewritten: RequestHead?
     /// For the response.
     var addedHeaders: HTTPHeaders?
     let origin: Origin
@@ -129,24 +129,31 @@ final class Exchange {
     private var blockedSeconds = 0
 
     init(
-        _ request: RequestHead, from downstream: any Downstream, at origin: Origin,
+        _ request: consuming RequestHead, from downstream: any Downstream, at origin: Origin,
         on worker: Worker, mirroringTo backend: Int? = nil
     ) {
         mirroredTo = backend
         // A mirror's backend is a number in the routes that its original was given.
         if backend == nil { worker.refreshRoutes() }
-        let head: RequestHead =
-            request.isAmbiguous && backend == nil
-            ? worker.routes.unambiguous(request, from: origin) : request
-        original = head
+        if request.isAmbiguous, backend == nil {
+            request = worker.routes.unambiguous(request, from: origin)
+        }
+        worker.noteIntake(Holding.requestBytes + request.text.readableBytes)
+        original = request
         self.origin = origin
-        self.request = head
         self.downstream = downstream
         self.worker = worker
-        worker.noteIntake(Holding.requestBytes + head.text.readableBytes)
         if worker.recorder != nil, backend == nil { start = .now() }
     }
 
+    /// As the backend gets it.
+    var request: RequestHead {
+        get { rewritten ?? original }
+        set { rewritten = newValue }
+    }
+
+    /// The same as `request.text`, without a copy of the whole head.
+    var requestText: ByteBuffer { rewritten?.text ?? original.text }
     var isOver: Bool { downstream == nil }
     var routeName: RouteName { route ?? backend?.route ?? RouteName() }
     var isConnected: Bool { upstream != nil }
@@ -169,7 +176,7 @@ final class Exchange {
         do {
             if addedHeaders != nil || policy != nil || ruleState != nil || origin.certificate != nil
             {
-                (request, addedHeaders, policy) = (original, nil, nil)
+                (rewritten, addedHeaders, policy) = (nil, nil, nil)
                 ruleState?.responseHeaders = []
                 ruleState?.retry = nil
             }
@@ -215,7 +222,7 @@ final class Exchange {
         endpoint = pool.endpoint
         usesHTTP2 =
             backend.list.speaksHTTP2
-            && (!request.isUpgrade || pool.endpoint.tlsProtocol != nil)
+            && (!original.isUpgrade || pool.endpoint.tlsProtocol != nil)
         if usesHTTP2 {
             pool.connectHTTP2(self)
         } else {
@@ -243,7 +250,7 @@ final class Exchange {
         if upstream === new, let body { new.sendBody(body) }
         if upstream === new, hasRequestEnded { new.endRequest() }
         if upstream === new { advanceHeldBody() }
-        if upstream === new, hasRequestEnded || body != nil || request.framing != .length(0) {
+        if upstream === new, hasRequestEnded || body != nil || original.framing != .length(0) {
             new.flush()
             downstream?.resumeReading()
         }
@@ -325,7 +332,7 @@ final class Exchange {
 
     func requestEnded() {
         mayHoldBody = false
-        for mirror in ruleState?.mirrors ?? [] { mirror.requestEnded() }
+        if let ruleState { for mirror in ruleState.mirrors { mirror.requestEnded() } }
         guard let held else { return forwardEnd() }
         held.isComplete = true
         advanceHeldBody()
@@ -362,7 +369,7 @@ final class Exchange {
         idleSeconds = 0
         hasResponse = true
         status = head.status
-        noteAnswer(status, refusal: nil, head: head)
+        if worker.watchesAnswer(status) { noteAnswer(status, refusal: nil, head: head) }
         isStream = head.framing == .chunked || head.framing == .untilClose
         forgetBody()
         if authentication != nil { addAuthenticationCookies(with: status) }
@@ -415,7 +422,9 @@ final class Exchange {
         guard let client = downstream else { return }
         if !hasResponse {
             status = refusal.status
-            noteAnswer(status, refusal: refusal, waitedSeconds: idleSeconds)
+            if worker.watchesAnswer(status) {
+                noteAnswer(status, refusal: refusal, waitedSeconds: idleSeconds)
+            }
         }
         cancel()
         var refusal = refusal

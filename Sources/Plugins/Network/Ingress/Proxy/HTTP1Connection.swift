@@ -88,7 +88,10 @@ class HTTP1Connection: ChannelDuplexHandler, RemovableChannelHandler, Supervised
         processInput()
     }
 
-    final func channelReadComplete(context: ChannelHandlerContext) {}
+    /// Asking for more here spares NIO's own request its way through the whole pipeline.
+    final func channelReadComplete(context: ChannelHandlerContext) {
+        if wantsInput { context.read() }
+    }
 
     final func read(context: ChannelHandlerContext) {
         if isClosing || wantsInput { context.read() } else { isReadHeld = true }

@@ -67,7 +67,7 @@ final class HTTP1Downstream: HTTP1Connection, Downstream {
             let origin: Origin =
                 self.origin.isTrustedProxy
                 ? self.origin.forwarding(head.withWindow { HTTPHeaders(lines: $0) }) : self.origin
-            begin(try RequestHead(head, from: origin), origin)
+            begin(Exchange(try RequestHead(head, from: origin), from: self, at: origin, on: worker))
         case .body:
             switch try reader.nextBodyPart() {
             case nil: return false
@@ -100,16 +100,16 @@ final class HTTP1Downstream: HTTP1Connection, Downstream {
         return false
     }
 
-    private func begin(_ request: RequestHead, _ origin: Origin) {
+    private func begin(_ exchange: Exchange) {
+        let framing: Framing = exchange.original.framing
         state = .body
-        reader.beginBody(request.framing)
-        keepsAlive = request.keepsAlive
-        isHTTP10 = request.isHTTP10
-        owesContinue = request.expectsContinue
+        reader.beginBody(framing)
+        keepsAlive = exchange.original.keepsAlive
+        isHTTP10 = exchange.original.isHTTP10
+        owesContinue = exchange.original.expectsContinue
         (idleSeconds, headSeconds) = (0, 0)
-        let exchange = Exchange(request, from: self, at: origin, on: worker)
         self.exchange = exchange
-        if case .length(let count) = request.framing, count <= reader.input?.readableBytes ?? 0 {
+        if case .length(let count) = framing, count <= reader.input?.readableBytes ?? 0 {
             exchange.mayHoldBody = false
         }
         exchange.attempt()
@@ -130,7 +130,7 @@ final class HTTP1Downstream: HTTP1Connection, Downstream {
     func sendHead(_ head: ResponseHead) {
         output.writeImmutableBuffer(head.hasDate ? head.text : head.dated(worker.dateText()).text)
         if let protocols = head.upgrade {
-            output.writeUpgrade(protocols)
+            output.writeImmutableBuffer(Upgrade.fields(protocols))
             output.writeStaticString("\r\n")
             keepsAlive = false
             state = .body

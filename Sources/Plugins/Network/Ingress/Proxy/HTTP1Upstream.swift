@@ -24,8 +24,8 @@ final class HTTP1Upstream: HTTP1Connection, Upstream {
         framing = nil
         hasRequestEnded = false
         idleSeconds = 0
-        sendsChunks = exchange.request.framing == .chunked
-        output.writeImmutableBuffer(exchange.request.text)
+        sendsChunks = exchange.original.framing == .chunked
+        output.writeImmutableBuffer(exchange.requestText)
     }
 
     func endRequest() {
@@ -46,7 +46,7 @@ final class HTTP1Upstream: HTTP1Connection, Upstream {
         do {
             while framing == nil {
                 guard let text = try reader.nextHead() else { return }
-                try receive(ResponseHead(text, answersHead: exchange.request.isHead), exchange)
+                try receive(ResponseHead(text, answersHead: exchange.original.isHead), exchange)
             }
             while !isClosing, let part = try reader.nextBodyPart() {
                 switch part {
@@ -64,7 +64,7 @@ final class HTTP1Upstream: HTTP1Connection, Upstream {
 
     private func receive(_ head: ResponseHead, _ exchange: Exchange) throws {
         if let answer = head.upgrade {
-            guard let offer = exchange.request.upgrade, Upgrade.isAnswer(answer, to: offer) else {
+            guard let offer = exchange.original.upgrade, Upgrade.isAnswer(answer, to: offer) else {
                 throw Refusal(502, "unrequested upgrade")
             }
             isTunnel = true

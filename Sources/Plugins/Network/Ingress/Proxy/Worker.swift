@@ -165,7 +165,9 @@ final class Worker: @unchecked Sendable {
         unflushed.append(connection)
         guard unflushed.count == 1 else { return }
         loop.execute {
-            for connection in exchange(&self.unflushed, with: []) { connection.flushQueued() }
+            let connections: [HTTP1Connection] = exchange(&self.unflushed, with: [])
+            self.unflushed.reserveCapacity(connections.count)
+            for connection in connections { connection.flushQueued() }
         }
     }
 

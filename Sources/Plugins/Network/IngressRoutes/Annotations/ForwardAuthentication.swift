@@ -107,7 +107,7 @@ package final class ForwardAuthentication: Sendable {
         text.writeFields(values.parsed.headers)
         text.removeFields(alike: Self.withheld.union(own.map(\.name)))
         text.writeFields(own)
-        if method == "POST" || method == "PUT" { text.writeContentLength(0) }
+        if method == "POST" || method == "PUT" { text.writeStaticString("Content-Length: 0\r\n") }
         guard var head = try? RequestHead(text, from: values.origin) else {
             throw Refusal(400, "invalid path")
         }

@@ -6,7 +6,7 @@ package import struct NIOCore.ByteBuffer
 /// Bounds-checked access to part of a buffer, without reference counting. Valid only inside
 /// `ByteBuffer.withWindow`.
 @safe package struct ByteWindow: RandomAccessCollection {
-    fileprivate let memory: UnsafeRawBufferPointer
+    let memory: UnsafeRawBufferPointer
 
     fileprivate init(_ memory: UnsafeRawBufferPointer) { unsafe self.memory = memory }
 
@@ -54,8 +54,33 @@ package import struct NIOCore.ByteBuffer
         return part(from: start, to: end)
     }
 
-    var isToken: Bool { !isEmpty && allSatisfy { $0.isToken } }
-    package var isFieldValue: Bool { allSatisfy { $0 >= 0x20 ? $0 != 0x7f : $0 == 0x09 } }
+    /// The longest start that has only the characters of a token.
+    var leadingToken: ByteWindow {
+        var end: Int = 0
+        while end < endIndex, self[end].isToken { end += 1 }
+        return part(to: end)
+    }
+
+    var isToken: Bool { !isEmpty && leadingToken.endIndex == endIndex }
+
+    /// Whether it has no control characters but tabs.
+    package var isFieldValue: Bool {
+        hasOnlyPrintableWords || allSatisfy { $0 >= 0x20 ? $0 != 0x7f : $0 == 0x09 }
+    }
+
+    /// Checks eight bytes at a time that none is a control character. False for fewer than eight.
+    private var hasOnlyPrintableWords: Bool {
+        let ones: UInt64 = 0x0101_0101_0101_0101
+        // Sets the high bit of some byte exactly if one is below 0x20, or is 0x7f.
+        func controls(at offset: Int) -> UInt64 {
+            let word: UInt64 = unsafe memory.loadUnaligned(fromByteOffset: offset, as: UInt64.self)
+            return ((word &- ones &* 0x20) | ((word ^ ones &* 0x7f) &- ones)) & ~word
+        }
+        guard endIndex >= 8 else { return false }
+        var found: UInt64 = controls(at: endIndex - 8)
+        for offset in stride(from: 0, to: endIndex - 8, by: 8) { found |= controls(at: offset) }
+        return found & (ones &* 0x80) == 0
+    }
 
     /// Nil unless it is all digits and fits.
     package func number(radix: Int) -> Int? {

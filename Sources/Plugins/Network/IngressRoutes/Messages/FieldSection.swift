@@ -18,27 +18,27 @@ package struct Refusal: Error, Equatable {
 }
 
 /// Checks header fields, copies those that a proxy passes on, and notes what the others say.
-package struct FieldSection {
+struct FieldSection {
     private static let connectionOptionsMax = 32
 
     private(set) var host: ByteWindow?
-    package private(set) var contentLength: Int?
-    package private(set) var isChunked = false
-    package private(set) var saysClose = false
-    package private(set) var saysKeepAlive = false
+    private(set) var contentLength: Int?
+    private(set) var isChunked = false
+    private(set) var saysClose = false
+    private(set) var saysKeepAlive = false
     private(set) var saysUpgrade = false
-    package private(set) var upgrade: ByteWindow?
+    private(set) var upgrade: ByteWindow?
     private(set) var expectsContinue = false
     private(set) var acceptsTrailers = false
     /// The value of `AuthenticationSubject.header`.
     private(set) var guardedPath: ByteWindow?
-    package private(set) var hasDate = false
-    package private(set) var hasServer = false
+    private(set) var hasDate = false
+    private(set) var hasServer = false
     /// Further fields that `Connection` limits to one hop.
     private var hopNames: [ByteWindow] = []
 
-    package init(_ lines: ByteWindow, isRequest: Bool, copyingTo text: inout ByteBuffer) throws {
-        let start = text.writerIndex
+    init(_ lines: ByteWindow, isRequest: Bool, copyingTo text: inout HeadWriter) throws {
+        let start: Int = text.count
         var rest = lines
         // Successive lines that pass unchanged are copied in one step.
         var run = rest
@@ -50,7 +50,9 @@ package struct FieldSection {
             if run.count > remaining { text.write(run.part(to: run.count - remaining)) }
             run = rest
             if line.isEmpty { break }
-            if passes { text.writeLine(line) }
+            guard passes else { continue }
+            text.write(line)
+            text.write("\r\n")
         }
         if isChunked, contentLength != nil {
             throw Refusal(400, "both Content-Length and Transfer-Encoding")
@@ -60,9 +62,14 @@ package struct FieldSection {
 
     /// Returns whether the field is passed on.
     private mutating func read(_ line: ByteWindow, isRequest: Bool) throws -> Bool {
-        guard let colon = line.find(.colon) else { throw Refusal(400, "header without a colon") }
-        let (name, value) = (line.part(to: colon), line.part(from: colon + 1).trimmed)
-        guard name.isToken, value.isFieldValue else { throw Refusal(400, "invalid header") }
+        let name: ByteWindow = line.leadingToken
+        guard !name.isEmpty, name.count < line.count, line[name.count] == .colon,
+            line.isFieldValue
+        else {
+            throw Refusal(
+                400, line.find(.colon) == nil ? "header without a colon" : "invalid header")
+        }
+        var value: ByteWindow { line.part(from: name.count + 1).trimmed }
         if name.equals("content-length") {
             guard let length = value.number(radix: 10), contentLength == nil else {
                 throw Refusal(400, "invalid Content-Length")
@@ -132,19 +139,21 @@ package struct FieldSection {
         }
     }
 
-    private func removeHopFields(from text: inout ByteBuffer, after start: Int) {
+    private func removeHopFields(from text: inout HeadWriter, after start: Int) {
         let names = Set(hopNames.map { $0.string.lowercased() })
-        text.removeFields(after: start, where: names.contains)
+        var fields: ByteBuffer = text.take(from: start)
+        fields.removeFields(where: names.contains)
+        text.write(fields)
     }
 }
 
 extension ByteBuffer {
     /// `isRemoved` gets each field's name in lower case.
-    package mutating func removeFields(after start: Int = 0, where isRemoved: (String) -> Bool) {
+    package mutating func removeFields(where isRemoved: (String) -> Bool) {
         let copied = self
-        moveWriterIndex(to: start)
+        moveWriterIndex(to: 0)
         copied.withWindow { window in
-            var rest = window.part(from: start)
+            var rest: ByteWindow = window
             while !rest.isEmpty {
                 let line = rest.takeLine()
                 let name = line.part(to: line.find(.colon)).string.lowercased()
@@ -178,14 +187,34 @@ extension ByteBuffer {
         for field in headers { writeString("\(field.name): \(field.value)\r\n") }
     }
 
-    package mutating func writeContentLength(_ length: Int) {
-        writeStaticString("Content-Length: ")
-        writeString(String(length))
-        writeStaticString("\r\n")
+    /// Looks for the empty line that ends a head or trailers, and moves `position` past what it has
+    /// read. No empty line may end before `position`.
+    package func findSectionEnd(from position: inout Int) -> Bool {
+        withWindow { window in
+            while let offset = window.part(from: position).find(.lineFeed) {
+                var end: Int = position + offset
+                position = end + 1
+                if end > 0, window[end - 1] == .carriageReturn { end -= 1 }
+                if end == 0 || window[end - 1] == .lineFeed { return true }
+            }
+            position = window.count
+            return false
+        }
     }
 }
 
 extension HTTPHeaders {
+    /// Checks the trailers of a body, and reads those that a proxy passes on.
+    package init(trailers section: ByteBuffer) throws {
+        let text: ByteBuffer = try section.withWindow { lines in
+            try HeadWriter.rewriting(lines) { text in
+                _ = try FieldSection(lines, isRequest: false, copyingTo: &text)
+                return text.text
+            }
+        }
+        self = text.withWindow { HTTPHeaders(lines: $0) }
+    }
+
     /// Reads checked field lines.
     package init(lines: ByteWindow) {
         self.init()

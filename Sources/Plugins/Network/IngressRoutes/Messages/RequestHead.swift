@@ -4,7 +4,6 @@ package import struct HTTP.HTTPClientRequest
 package import struct HTTP.HTTPHeaders
 package import struct HTTP.HTTPRequestHead
 package import struct NIOCore.ByteBuffer
-package import struct NIOCore.ByteBufferAllocator
 
 /// A checked request head, rewritten for a backend.
 package struct RequestHead: Sendable {
@@ -29,7 +28,13 @@ package struct RequestHead: Sendable {
 
     package init(_ head: ByteBuffer, from origin: Origin) throws {
         self = try origin.authority.withWindow { local in
-            try head.withWindow { try RequestHead($0, local: local, forwarded: origin.fields) }
+            try origin.fields.withWindow { forwarded in
+                try head.withWindow { head in
+                    try HeadWriter.rewriting(head, extraBytes: 2 * local.count + forwarded.count) {
+                        try RequestHead(head, local: local, forwarded: forwarded, text: &$0)
+                    }
+                }
+            }
         }
     }
 
@@ -48,7 +53,9 @@ package struct RequestHead: Sendable {
         try self.init(text, from: origin)
     }
 
-    private init(_ head: ByteWindow, local: ByteWindow, forwarded: ByteBuffer) throws {
+    private init(
+        _ head: ByteWindow, local: ByteWindow, forwarded: ByteWindow, text: inout HeadWriter
+    ) throws {
         var lines = head
         var version = lines.takeLine()
         let method = version.take(until: .space)
@@ -64,30 +71,29 @@ package struct RequestHead: Sendable {
             throw Refusal(400, "invalid path")
         }
 
-        var text = ByteBufferAllocator().buffer(capacity: head.count + 256)
         text.write(method)
-        text.writeStaticString(rawPath.isEmpty ? " /" : " ")
+        if rawPath.isEmpty { text.write(" /") } else { text.write(" ") }
         text.write(target)
-        text.writeStaticString(" HTTP/1.1\r\n")
+        text.write(" HTTP/1.1\r\n")
         let fields = try FieldSection(lines, isRequest: true, copyingTo: &text)
         guard isHTTP10 || fields.host != nil else { throw Refusal(400, "missing Host") }
         if isHTTP10, fields.isChunked { throw Refusal(400, "Transfer-Encoding in HTTP/1.0") }
         let authority = named ?? fields.host ?? local
-        text.writeStaticString("Host: ")
+        text.write("Host: ")
         text.write(authority)
-        text.writeStaticString("\r\nX-Forwarded-Host: ")
+        text.write("\r\nX-Forwarded-Host: ")
         text.write(authority)
-        text.writeImmutableBuffer(forwarded)
+        text.write(forwarded)
         if let length = fields.contentLength { text.writeContentLength(length) }
-        if fields.isChunked { text.writeStaticString("Transfer-Encoding: chunked\r\n") }
+        if fields.isChunked { text.write("Transfer-Encoding: chunked\r\n") }
         let framing: Framing = fields.isChunked ? .chunked : .length(fields.contentLength ?? 0)
         // After a switch in the middle of a chunked body, the framing would be unknown.
         let offer: String? =
             fields.saysUpgrade && !fields.isChunked ? fields.upgrade.flatMap(Upgrade.offer) : nil
-        if let offer { text.writeUpgrade(offer) }
-        text.writeStaticString("\r\n")
+        if let offer { text.write(Upgrade.fields(offer)) }
+        text.write("\r\n")
 
-        self.text = text
+        self.text = text.text
         self.path = path.normal
         literalPath = path.literal
         upgrade = offer
@@ -210,7 +216,7 @@ package struct RequestHead: Sendable {
 
 extension ByteWindow {
     /// Throws for anything but the two versions of HTTP/1.
-    package func isHTTP10() throws -> Bool {
+    func isHTTP10() throws -> Bool {
         if equals("HTTP/1.1", folding: { $0 }) { return false }
         if equals("HTTP/1.0", folding: { $0 }) { return true }
         throw Refusal(400, "expected HTTP/1.0 or HTTP/1.1")

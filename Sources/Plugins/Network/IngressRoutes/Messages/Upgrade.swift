@@ -1,4 +1,4 @@
-import struct NIOCore.ByteBuffer
+package import struct NIOCore.ByteBuffer
 
 /// The values of `Upgrade` fields.
 package enum Upgrade {
@@ -18,6 +18,11 @@ package enum Upgrade {
         return !chosen.isEmpty && chosen.allSatisfy(offered.contains)
     }
 
+    /// The lines that offer these protocols, or switch to them.
+    package static func fields(_ protocols: String) -> ByteBuffer {
+        ByteBuffer(string: "Connection: Upgrade\r\nUpgrade: \(protocols)\r\n")
+    }
+
     private static func protocols(_ value: String) -> [String] {
         value.utf8.split { $0 == UInt8(ascii: ",") || $0.isBlank }.map {
             String(decoding: $0, as: UTF8.self)
@@ -27,11 +32,5 @@ package enum Upgrade {
     /// In lower case and without its version.
     private static func name(of text: String) -> Substring {
         text.lowercased().prefix { $0 != "/" }
-    }
-}
-
-extension ByteBuffer {
-    package mutating func writeUpgrade(_ protocols: String) {
-        writeString("Connection: Upgrade\r\nUpgrade: \(protocols)\r\n")
     }
 }

@@ -18,6 +18,15 @@ package struct Endpoint: Sendable, Hashable, CustomStringConvertible {
         self.port = port
     }
 
+    /// Each request looks up its endpoint, and a plain one over IPv4 is hashed as a single word.
+    package func hash(into hasher: inout Hasher) {
+        hasher.combine(UInt64(truncatingIfNeeded: address.value) << 16 | UInt64(port))
+        if address.isIPv6 { hasher.combine(address) }
+        if let verification { hasher.combine(verification) }
+        if let identity { hasher.combine(identity) }
+        if let serverName { hasher.combine(serverName) }
+    }
+
     package var description: String {
         address.isIPv6 ? "[\(address)]:\(port)" : "\(address):\(port)"
     }

@@ -1,7 +1,5 @@
-import HTTP
-package import IngressRoutes
-package import NIOCore
-import NIOHTTP1
+package import struct HTTP.HTTPHeaders
+package import struct NIOCore.ByteBuffer
 
 /// A checked response head without the fields that belong to one connection.
 package struct ResponseHead {
@@ -9,40 +7,36 @@ package struct ResponseHead {
     package private(set) var text: ByteBuffer
     package let status: Int
     package let framing: Framing
-    let keepsAlive: Bool
+    package let keepsAlive: Bool
     /// With status 101, the protocols that follow.
-    let upgrade: String?
-    private(set) var hasDate: Bool
+    package let upgrade: String?
+    package private(set) var hasDate: Bool
     /// No body or trailers follow. gRPC reports errors so, and needs them in one HTTP/2 frame.
-    private(set) var isComplete: Bool
+    package var isComplete: Bool
 
     package init(_ head: ByteBuffer, answersHead: Bool) throws {
-        self = try head.withWindow { try ResponseHead(window: $0, answersHead: answersHead) }
+        self = try head.withWindow { window in
+            try HeadWriter.rewriting(window) {
+                try ResponseHead(window, answersHead: answersHead, text: &$0)
+            }
+        }
     }
 
-    init(status: Int, headers: HTTP.HTTPHeaders, isComplete: Bool, answersHead: Bool) throws {
-        let reason = HTTPResponseStatus(statusCode: status).reasonPhrase
-        var text = ByteBuffer(string: "HTTP/1.1 \(status) \(reason)\r\n")
-        text.writeFields(headers)
-        try self.init(text, answersHead: answersHead)
-        self.isComplete = isComplete
-    }
-
-    private init(window: ByteWindow, answersHead: Bool) throws {
+    private init(_ window: ByteWindow, answersHead: Bool, text: inout HeadWriter) throws {
         var lines = window
         var line = lines.takeLine()
         let isHTTP10 = try line.take(until: .space).isHTTP10()
         let code = line.part(to: line.find(.space))
         guard code.count == 3, let status = code.number(radix: 10), status >= 100, line.isFieldValue
         else { throw Refusal(502, "invalid status line") }
-        var text = ByteBufferAllocator().buffer(capacity: window.count + 16)
-        text.writeStaticString("HTTP/1.1 ")
+        text.write("HTTP/1.1 ")
         text.write(line)
-        text.writeStaticString(line.count == 3 ? " \r\n" : "\r\n")
+        if line.count == 3 { text.write(" ") }
+        text.write("\r\n")
         let fields = try FieldSection(lines, isRequest: false, copyingTo: &text)
         let hasNoContent = status < 200 || status == 204
         if let length = fields.contentLength, !hasNoContent { text.writeContentLength(length) }
-        if !fields.hasServer { text.writeStaticString("Server: martlet\r\n") }
+        if !fields.hasServer { text.write("Server: martlet\r\n") }
         hasDate = fields.hasDate
         upgrade = status == 101 ? fields.upgrade?.string : nil
         if status == 101 {
@@ -55,7 +49,7 @@ package struct ResponseHead {
         } else {
             framing = fields.isChunked ? .chunked : .untilClose
         }
-        self.text = text
+        self.text = text.text
         self.status = status
         // Some servers send a body for HEAD. It must not be read as the next client's response.
         keepsAlive = !answersHead && !fields.saysClose && (!isHTTP10 || fields.saysKeepAlive)
@@ -63,20 +57,20 @@ package struct ResponseHead {
     }
 
     /// The added CORS fields replace the backend's, because browsers reject duplicates.
-    func adding(_ headers: HTTP.HTTPHeaders) -> ResponseHead {
+    package func adding(_ headers: HTTPHeaders) -> ResponseHead {
         var head: ResponseHead = self
         head.text.removeFields { $0.hasPrefix("access-control-") && headers[$0] != nil }
         head.text.writeFields(headers)
         return head
     }
 
-    mutating func apply(_ changes: HeaderChanges) {
+    package mutating func apply(_ changes: HeaderChanges) {
         text.apply(changes)
         if changes.added["date"] != nil { hasDate = true }
     }
 
     /// A proxy dates a response that has no date (RFC 9110, 6.6.1).
-    func dated(_ date: @autoclosure () -> String) -> ResponseHead {
+    package func dated(_ date: @autoclosure () -> String) -> ResponseHead {
         guard !hasDate else { return self }
         var head: ResponseHead = self
         head.text.writeStaticString("Date: ")
@@ -85,11 +79,11 @@ package struct ResponseHead {
         return head
     }
 
-    var http2Headers: HTTP.HTTPHeaders {
+    package var http2Headers: HTTPHeaders {
         text.withWindow { window in
             var lines = window
             _ = lines.takeLine()
-            return HTTP.HTTPHeaders(lines: lines)
+            return HTTPHeaders(lines: lines)
         }
     }
 }
