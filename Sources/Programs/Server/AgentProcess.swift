@@ -236,11 +236,10 @@ package struct AgentProcess {
                 logLimits: try NodeSettings(arguments: kubernetes.kubeletArguments).containerLogs,
                 group: group, log: log)
         }
-        let beside: String = Files.folder(of: try executablePath()) + "/martlet-shim"
         var configuration = ProcessRuntime.Configuration(
             directory: directory.nodePath(node), nodeName: node,
             clusterID: try runtimeID,
-            shimPath: try BuiltInFiles.executable("martlet-shim") ?? beside,
+            shimPath: try ShimProgram.path(),
             hiddenPaths: [directory.path])
         configuration.podRange = podRange
         configuration.node = network

@@ -711,6 +711,7 @@ static void run_read_only(char **arguments) {
 }
 
 int main(int count, char **arguments) {
+    if (count == 1 && getenv("CNI_COMMAND")) return cni_forward(arguments[0]);
     bool has_network = count > 2 && !strcmp(arguments[1], "--network");
     if (count != (has_network ? 3 : 2)) {
         fprintf(stderr, "usage: martlet-shim [--network] DIRECTORY\n");

@@ -58,6 +58,11 @@ struct config {
 int config_read(const char *path, struct config *config);
 void config_free(struct config *config);
 
+// ---- cni.c: this program as containerd's CNI plugin ----
+
+// `path` is where containerd found the program. Returns the exit status.
+int cni_forward(const char *path);
+
 // ---- log.c: the CRI log format ----
 
 struct log {

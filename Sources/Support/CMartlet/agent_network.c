@@ -4,14 +4,10 @@
 
 #include <arpa/inet.h>
 #include <errno.h>
-#include <fcntl.h>
 #include <ifaddrs.h>
 #include <linux/if_link.h>
 #include <linux/rtnetlink.h>
-#include <linux/veth.h>
 #include <net/if.h>
-#include <sched.h>
-#include <stdio.h>
 #include <string.h>
 #include <sys/socket.h>
 #include <unistd.h>
@@ -98,21 +94,6 @@ static int bring_up(int fd, int index) {
     return ask(fd, &request);
 }
 
-static int add_default_route(int fd, int index, uint32_t gateway) {
-    struct request request;
-    start(&request, RTM_NEWROUTE, NLM_F_CREATE | NLM_F_REPLACE);
-    struct rtmsg *message = put(&request, sizeof *message);
-    message->rtm_family = AF_INET;
-    message->rtm_table = RT_TABLE_MAIN;
-    message->rtm_protocol = RTPROT_BOOT;
-    message->rtm_scope = RT_SCOPE_UNIVERSE;
-    message->rtm_type = RTN_UNICAST;
-    uint32_t wire = htonl(gateway);
-    attribute(&request, RTA_GATEWAY, &wire, 4);
-    attribute(&request, RTA_OIF, &index, 4);
-    return ask(fd, &request);
-}
-
 static void link_kind(struct request *request, const char *kind) {
     attribute(request, IFLA_INFO_KIND, kind, strlen(kind) + 1);
 }
@@ -139,82 +120,6 @@ int martlet_net_bridge(const char *name, uint32_t address, int prefix) {
     if (!error) error = add_address(fd, index, address, prefix);
     if (!error) error = bring_up(fd, index);
     close(fd);
-    return error;
-}
-
-static int add_pair(int fd, int32_t pid, int bridge, const char *host_name) {
-    struct request request;
-    start(&request, RTM_NEWLINK, NLM_F_CREATE | NLM_F_EXCL);
-    struct ifinfomsg *message = put(&request, sizeof *message);
-    message->ifi_flags = message->ifi_change = IFF_UP;
-    attribute(&request, IFLA_IFNAME, host_name, strlen(host_name) + 1);
-    attribute(&request, IFLA_MASTER, &bridge, 4);
-    struct rtattr *information = begin(&request, IFLA_LINKINFO);
-    link_kind(&request, "veth");
-    struct rtattr *data = begin(&request, IFLA_INFO_DATA);
-    struct rtattr *peer = begin(&request, VETH_INFO_PEER);
-    put(&request, sizeof(struct ifinfomsg));
-    attribute(&request, IFLA_IFNAME, "eth0", 5);
-    attribute(&request, IFLA_NET_NS_PID, &pid, 4);
-    end(&request, peer);
-    end(&request, data);
-    end(&request, information);
-    return ask(fd, &request);
-}
-
-// Lets a pod reach itself through a Service.
-static int enable_hairpin(int fd, const char *host_name) {
-    struct request request;
-    start(&request, RTM_SETLINK, 0);
-    struct ifinfomsg *message = put(&request, sizeof *message);
-    message->ifi_family = AF_BRIDGE;
-    message->ifi_index = (int)if_nametoindex(host_name);
-    struct rtattr *port = begin(&request, IFLA_PROTINFO | NLA_F_NESTED);
-    uint8_t on = 1;
-    attribute(&request, IFLA_BRPORT_MODE, &on, sizeof on);
-    end(&request, port);
-    return ask(fd, &request);
-}
-
-// A netlink socket that lives in the other namespace; this thread comes back before it returns.
-static int open_netlink_of(int32_t pid, int *index) {
-    char path[64];
-    int own = open("/proc/thread-self/ns/net", O_RDONLY | O_CLOEXEC);
-    if (own < 0) return -errno;
-    snprintf(path, sizeof path, "/proc/%d/ns/net", pid);
-    int other = open(path, O_RDONLY | O_CLOEXEC);
-    int fd = other < 0 ? -errno : -EPERM;
-    if (other >= 0 && setns(other, CLONE_NEWNET) == 0) {
-        fd = open_netlink();
-        *index = (int)if_nametoindex("eth0");
-        // Going on in the wrong namespace would give one pod's network to another.
-        if (setns(own, CLONE_NEWNET) != 0) _exit(70);
-    }
-    if (other >= 0) close(other);
-    close(own);
-    return fd;
-}
-
-int martlet_net_attach(
-    int32_t pid, const char *bridge, const char *host_name, uint32_t address, int prefix,
-    uint32_t gateway) {
-    int fd = open_netlink();
-    if (fd < 0) return -fd;
-    int error = add_pair(fd, pid, (int)if_nametoindex(bridge), host_name);
-    if (error == EEXIST) {
-        martlet_net_delete(host_name);
-        error = add_pair(fd, pid, (int)if_nametoindex(bridge), host_name);
-    }
-    if (!error) error = enable_hairpin(fd, host_name);
-    close(fd);
-    if (error) return error;
-    int index = 0;
-    int inside = open_netlink_of(pid, &index);
-    if (inside < 0) return -inside;
-    error = index ? add_address(inside, index, address, prefix) : ENODEV;
-    if (!error) error = bring_up(inside, index);
-    if (!error) error = add_default_route(inside, index, gateway);
-    close(inside);
     return error;
 }
 

@@ -14,7 +14,7 @@ import unittest
 
 from api_client import tls_context
 from cluster import CLIENTS, KUBECTL, Cluster, free_ports, is_gone, run, wait_for
-from images import BUSYBOX, require_containerd
+from images import BUSYBOX, require_containerd, require_crun
 from pods import IDLE, PodTools, container, pod, resource
 
 PROTOCOLS = ("websocket", "spdy")
@@ -222,6 +222,17 @@ class Containerd(StreamTests, unittest.TestCase):
         expect(b"ps\n", b"httpd -p 80")
         os.write(master, b"exit\n")
         self.assertEqual(process.wait(60), 0)
+
+
+class Crun(Containerd):
+    """crun, unlike runc, does not make a command the leader of its session."""
+
+    @classmethod
+    def setUpClass(cls):
+        require_crun()
+        super().setUpClass()
+        if "new pods use runc" in pathlib.Path(cls.cluster.directory, "node-1/agent.log").read_text():
+            raise unittest.SkipTest("this crun does not work with this containerd")
 
 
 @unittest.skipUnless(os.getuid() == 0, "pods have their own network only as root")

@@ -245,6 +245,8 @@ class Runtime(NodeTest):
             program(cls.folder / name, f': >"$0.used"; exec {runc} "$@"')
         sabotage = 'case "$*" in *" create "*) [ -e "$0.broken" ] && exit 1; esac'
         program(cls.folder / "runc", f'{sabotage}; exec {runc} "$@"')
+        # The host's crun would be the default.
+        program(cls.folder / "crun", "exit 1")
         cls.drop_ins = pathlib.Path(cls.cluster.directory, "node-1/containerd.d")
         cls.drop_ins.mkdir(parents=True)
         (cls.drop_ins / "10-own.toml").write_text(
@@ -321,12 +323,13 @@ class Runtime(NodeTest):
 
     @long
     def test_the_node_is_not_ready_while_no_pod_can_start(self):
-        plugin = shutil.which("host-local", path="/usr/lib/cni:/usr/libexec/cni:/opt/cni/bin")
-        run(["mount", "--bind", "/dev/null", plugin])
-        wait_for("the plugin is missed", lambda: not self.assertRegex(
-            self.readiness(), "^False .*cannot find " + plugin))
+        shim = shutil.which("containerd-shim-runc-v2")
+        (self.folder / "plain").touch()
+        run(["mount", "--bind", self.folder / "plain", shim])
+        wait_for("the shim is missed", lambda: not self.assertRegex(
+            self.readiness(), "^False .*cannot find containerd-shim-runc-v2"))
         (self.folder / "runc.broken").touch()
-        run(["umount", plugin])
+        run(["umount", shim])
         self.create(pod("patient", container("echo ran")))
         wait_for("a trial fails", lambda: not self.assertRegex(
             self.readiness(), "^False .*no sandbox starts"))

@@ -180,7 +180,6 @@ class Service(unittest.TestCase):
     def test_2_a_runtime_class_chooses_crun(self):
         self.server.kubectl("create", "-f", "-", input=json.dumps({
             **resource("RuntimeClass", "light", handler="crun"), "apiVersion": "node.k8s.io/v1"}))
-        self.assertFalse((self.out / "crun").exists())
         self.create("light", container(IDLE), runtimeClassName="light")
         self.until("the pod", lambda: is_ready(self.server.get("pod", "light")))
         status = self.server.get("pod", "light")["status"]["containerStatuses"][0]
@@ -213,6 +212,7 @@ class Service(unittest.TestCase):
         with self.client.visiting():
             old = self.begin_restart()
             shutil.copy(MARTLET, self.bin)
+            shutil.copy(MARTLET + "-shim", self.bin)
             shutil.copy(shutil.which("containerd"), self.bin)
             self.node.start().ready()
             self.until("the old processes end", lambda: all(map(is_gone, old)))

@@ -70,7 +70,8 @@ class Up(World):
     def test_a_bare_debian_gets_what_it_lacks(self):
         self.commands(DEBIAN)
         self.assertIn("started up --nodes 2", self.up("--nodes", "2").out)
-        self.assertLessEqual({"busybox-static", "containerd", "libre2-dev"}, self.installations())
+        self.assertLessEqual({"busybox-static", "containerd", "crun", "libre2-dev"},
+                             self.installations())
         self.assertNotIn("liblmdb-dev", self.installations())
 
     def test_only_an_isolated_cluster_needs_rootlesskit(self):

@@ -12,7 +12,7 @@ extension CRIRuntime {
     ) async throws(RuntimeError) -> PodSandbox {
         let sandbox: PodSandbox = try await startSandbox(withUserNamespace(configuration))
         if !configuration.usesHostNetwork {
-            // The CNI plugin `bridge` 1.1 does not announce a pod's addresses.
+            // The CNI plugins do not announce a pod's addresses.
             network.forgetNeighbours([IPAddress(sandbox.ip), IPAddress(sandbox.ipv6)])
             if let id: String = state.value.sandboxes[sandbox.id]?.runtimeID {
                 do throws(RuntimeError) {
@@ -73,7 +73,9 @@ extension CRIRuntime {
             try await retire(earlier, of: configuration.uid)
             let attempt: UInt32 = earlier.map { $0.metadata.attempt &+ 1 }.max() ?? 0
             let config: CRIPodSandboxConfig = mapping.sandbox(configuration, attempt: attempt)
-            let id: String = try await client.runSandbox(config, handler: configuration.handler)
+            let handler: String =
+                configuration.handler.isEmpty ? state.value.defaultHandler : configuration.handler
+            let id: String = try await client.runSandbox(config, handler: handler)
             if !config.portMappings.isEmpty { await hostPorts.open(sandbox: id) }
             started = try await remember(id, config.metadata, isReady: true)
         } catch {

@@ -1,4 +1,4 @@
-import AgentCore
+package import AgentCore
 import Basics
 import CRIClient
 import Documents
@@ -7,6 +7,12 @@ import Resources
 
 /// containerd calls itself ready on hosts where no container can start, so one sandbox is tried.
 extension CRIRuntime {
+    private struct Failure {
+        let cause: String
+        /// Whether the node is only full or busy.
+        let isShortage: Bool
+    }
+
     private static let trialID: String = "trial"
     /// A sandbox whose program neither sleeps nor ends for this long counts as running.
     private static let settleMillisecondsMax: UInt64 = 5_000
@@ -30,25 +36,13 @@ extension CRIRuntime {
     /// longer than its start, and tells nothing about the node.
     func runTrial(excusesShortage: Bool = false, leavesSandbox: Bool) async {
         guard let daemon else { return }
-        var problem: String?
         // One that an outage has left would hold the name.
         await removeTrials()
-        do throws(CRIError) {
-            if try await !keepsRunning(startTrial(), in: daemon.files) {
-                problem =
-                    "no sandbox starts: the program of \(BuiltInImages.sandbox) ends at once;"
-                    + " it may be for another architecture\(daemon.advice)"
-            }
-        } catch {
-            await releaseAddresses(after: error)
-            // Without the sandbox's id, the same cause is reported only once.
-            let cause: String = error.description.replacing(/[0-9a-f]{64}/, with: "ID")
-            let isShortage: Bool =
-                error.cause == .unavailable || error.cause == .timedOut
-                || cause.contains(/no space left|no IP addresses available/)
-            if !(excusesShortage && isShortage) {
-                problem = "no sandbox starts: \(cause)\(daemon.advice)"
-            }
+        var problem: String?
+        if await !tryCrun(), let failure: Failure = await attempt(handler: "", in: daemon),
+            !(excusesShortage && failure.isShortage)
+        {
+            problem = "no sandbox starts: \(failure.cause)\(daemon.advice)"
         }
         if problem == nil, leavesSandbox {
             state.update { $0.hasLeftTrial = true }
@@ -56,6 +50,49 @@ extension CRIRuntime {
             await removeTrials()
         }
         state.update { [problem] in $0.trialProblem = problem }
+    }
+
+    /// Makes crun the default for new pods if a sandbox starts with it, and returns whether one
+    /// has. That sandbox stays for the caller to remove. A running pod keeps its handler.
+    func tryCrun() async -> Bool {
+        let name: String = "crun"
+        guard let daemon, features.hasAllOfDefault(name),
+            (try? await host.blocking { try daemon.allowsCrunAsDefault() }) == true
+        else {
+            state.update { $0.defaultHandler = "" }
+            return false
+        }
+        guard let failure: Failure = await attempt(handler: name, in: daemon) else {
+            state.update { $0.defaultHandler = name }
+            return true
+        }
+        await removeTrials()
+        // A node that is full or busy tells nothing about crun.
+        if failure.isShortage { return false }
+        state.update { $0.defaultHandler = "" }
+        if state.value.trialProblem == nil {
+            log.info("new pods use runc, because no sandbox starts with crun: \(failure.cause)")
+        }
+        return false
+    }
+
+    /// Nil if a sandbox has started with this handler, and runs.
+    private func attempt(handler: String, in daemon: Containerd) async -> Failure? {
+        do throws(CRIError) {
+            if try await keepsRunning(startTrial(handler: handler), in: daemon.files) { return nil }
+            let cause: String =
+                "the program of \(BuiltInImages.sandbox) ends at once;"
+                + " it may be for another architecture"
+            return Failure(cause: cause, isShortage: false)
+        } catch {
+            await releaseAddresses(after: error)
+            // Without the sandbox's id, the same cause is reported only once.
+            let cause: String = error.description.replacing(/[0-9a-f]{64}/, with: "ID")
+            let isShortage: Bool =
+                error.cause == .unavailable || error.cause == .timedOut
+                || cause.contains(/no space left|no IP addresses available/)
+            return Failure(cause: cause, isShortage: isShortage)
+        }
     }
 
     /// Removes what `checkHost` has left. A stop waits for it, and a cancellation does not end it.
@@ -67,7 +104,7 @@ extension CRIRuntime {
     }
 
     /// Returns the sandbox's id.
-    private func startTrial() async throws(CRIError) -> String {
+    private func startTrial(handler: String) async throws(CRIError) -> String {
         // The user's own CNI plugins may be installed by a pod that has yet to start.
         let usesHostNetwork: Bool = !expectsOwnRange
         var sandbox = SandboxConfiguration(
@@ -79,7 +116,7 @@ extension CRIRuntime {
         sandbox.hostname = Self.trialID
         var config: CRIPodSandboxConfig = mapping.sandbox(sandbox, attempt: 0)
         config.labels = trialLabels
-        return try await client.runSandbox(config, handler: "")
+        return try await client.runSandbox(config, handler: handler)
     }
 
     /// Waits until the program of the trial's sandbox has gone to sleep, or has ended.
@@ -111,6 +148,17 @@ extension CRIRuntime {
             try await host.blocking { [mapping] in mapping.cgroups.remove(pod: Self.trialID) }
         } catch {
             log.warning("removing the trial sandbox: \(error)")
+        }
+    }
+}
+
+extension RuntimeFeatures {
+    /// Whether the named handler has every feature that the runtime's default one reports.
+    package func hasAllOfDefault(_ name: String) -> Bool {
+        let features: [KeyPath<Handler, Bool>] = [\.hasUserNamespaces, \.hasRecursiveReadOnly]
+        return features.allSatisfy { feature in
+            let able: [String] = handlers.filter { $0[keyPath: feature] }.map(\.name)
+            return !able.contains("") || able.contains(name)
         }
     }
 }

@@ -16,6 +16,8 @@ extension CRIRuntime {
         if let daemon, daemon.isOnTrial || !hasSandbox {
             await runTrial(leavesSandbox: true)
             await concludeTrial(of: daemon)
+        } else if await tryCrun() {
+            state.update { $0.hasLeftTrial = true }
         }
         var found: [(reason: String, message: String)] = []
         for case (let name, let problem?) in (try? await host.blocking { HostNeeds.examine() })

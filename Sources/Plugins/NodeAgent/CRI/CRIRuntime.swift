@@ -43,6 +43,8 @@ public final class CRIRuntime: ContainerRuntime {
         var hasStoppedEverything: Bool = false
         var problem: String?
         var trialProblem: String?
+        /// The handler for pods that name none. If it is empty, the runtime chooses.
+        var defaultHandler: String = ""
         /// Whether the sandbox of a trial that succeeded is still to be removed.
         var hasLeftTrial: Bool = false
         /// What sandboxes need, and the agent cannot restore.
@@ -139,11 +141,10 @@ public final class CRIRuntime: ContainerRuntime {
         let facts = HostFacts.read(directory: directory)
         hostPorts = HostPortKeeper(network, ownsRuntime: daemon != nil)
         expectsOwnRange = node.cni == nil
-        let records: String? =
-            networkFile == nil ? daemon?.files.addressFolder : NetworkFile.addressFolder
-        heldAddresses = (node.cni == nil ? records : nil).map {
-            HeldAddresses(folder: "\($0)/\(network.bridge)")
-        }
+        let records: AddressFolder? =
+            networkFile == nil
+            ? daemon?.addresses : AddressFolder("\(NetworkFile.addressFolder)/\(network.bridge)")
+        heldAddresses = (node.cni == nil ? records : nil).map { HeldAddresses(folder: $0) }
         self.clusterRange = clusterRange
         let cgroups = PodCgroups(
             name: "martlet-\(clusterID)-\(nodeName)", isPrivate: daemon != nil,
@@ -209,7 +210,7 @@ public final class CRIRuntime: ContainerRuntime {
         let imageDirectory: String? = try? await client.imageDirectory()
         state.update { $0.imageDirectory = imageDirectory }
         guard let daemon, let images else {
-            let ranges: [String] = [network.range, network.ipv6Range].compactMap { $0?.description }
+            let ranges: [String] = network.ranges.map(\.description)
             return try await client.setPodRange(ranges.joined(separator: ","))
         }
         await removeTrials()

@@ -31,8 +31,9 @@ public final class Containerd: Sendable {
     private let outlivesAgent: Bool
     private let program: String
     private let network: PodNetwork
-    /// The folder of the CNI plugins.
-    private let plugins: String
+    let addresses: AddressFolder
+    /// This is nil where the CNI plugins are the user's.
+    private let plugins: NetworkPluginServer?
     private let state: Watched<State>
     /// The kernel ties containerd's life to the thread that started it.
     private let thread = NIOThreadPool(numberOfThreads: 1)
@@ -41,34 +42,47 @@ public final class Containerd: Sendable {
     public static func obstacle() -> String? {
         guard martlet_can_isolate() else { return "it needs root" }
         var missing: [String] = programs.filter { HostProgram.find($0) == nil }
-        if pluginDirectory == nil { missing.append("the CNI plugins") }
+        if HostPortKeeper.needsPortmap, portmap == nil { missing.append("the CNI plugins") }
         if !BuiltInImages.hasBusybox { missing.append("a static busybox") }
-        guard !missing.isEmpty else { return nil }
+        guard !missing.isEmpty else {
+            return ShimProgram.isPresent ? nil : "cannot find martlet-shim beside this program"
+        }
         return "cannot find \(missing.joined(separator: ", ")); install the packages containerd,"
             + (BuiltInImages.hasBusybox
                 ? " runc and containernetworking-plugins"
                 : " runc, containernetworking-plugins and busybox-static")
     }
 
-    private static var pluginDirectory: String? {
-        ["/usr/lib/cni", "/usr/libexec/cni", "/opt/cni/bin"].first { Files.exists($0 + "/bridge") }
-    }
+    /// The host's plugin for host ports, if this host needs it.
+    private static let portmap: String? = ["/usr/lib/cni", "/usr/libexec/cni", "/opt/cni/bin"]
+        .map { $0 + "/portmap" }.first { HostPortKeeper.needsPortmap && Files.exists($0) }
 
     /// Writes its files. Blocking.
     init(_ files: ContainerdFiles, network: PodNetwork, outlivesAgent: Bool) throws {
-        guard let program = HostProgram.find("containerd"), let plugins = Self.pluginDirectory
-        else {
+        guard let program = HostProgram.find("containerd") else {
             throw RuntimeError("RuntimeNotReady", Self.obstacle() ?? "cannot find containerd")
         }
         (self.files, self.network, self.outlivesAgent) = (files, network, outlivesAgent)
-        (self.program, self.plugins) = (program, plugins)
+        self.program = program
         try files.prepare()
-        let folders = network.node.cni ?? (configuration: files.networks, plugins: plugins)
+        let own: String = files.run + "/plugins"
+        addresses = AddressFolder("\(files.addressFolder)/\(network.bridge)")
+        let plugin = NetworkPlugin(network, addresses: addresses)
+        plugins =
+            network.node.cni == nil
+            ? NetworkPluginServer(folder: own, plugin: plugin, portmap: Self.portmap) : nil
+        let folders = network.node.cni ?? (configuration: files.networks, plugins: own)
         let base = files.baseSettings(plugins: folders.plugins, networks: folders.configuration)
         let configuration = try ContainerdConfiguration(files, base: base, program: program)
         state = Watched(State(configuration: configuration))
         try configuration.write()
-        _ = try files.write(network)
+        _ = try files.writeConfiguration(of: network)
+        try plugins?.start()
+    }
+
+    /// Whether the configuration has a handler `crun` that may stand in for the default. Blocking.
+    func allowsCrunAsDefault() throws -> Bool {
+        try TOMLSettings(Files.loadText(files.config), file: files.config).allowsCrunAsDefault
     }
 
     /// Whether it runs with drop-in files under which no sandbox has started yet.
@@ -100,12 +114,15 @@ public final class Containerd: Sendable {
         if failure != nil { await terminate() }
     }
 
-    /// Writes again what is gone. Returns whether that was the CNI configuration. Blocking.
+    /// Writes again what is gone. Returns whether that was the CNI configuration or its
+    /// plugin. Blocking.
     func restoreFiles() throws -> Bool {
         if !Files.exists(files.run) { try files.prepare() }
         if !Files.exists(files.config) { try state.value.configuration.write() }
+        let hadPlugins: Bool = plugins?.isIntact ?? true
+        if !hadPlugins { try plugins?.start() }
         let hadFolder: Bool = Files.exists(files.networks)
-        guard try files.write(network) else { return false }
+        guard try files.writeConfiguration(of: network) else { return !hadPlugins }
         // containerd watches the folder that it found at its start.
         if !hadFolder { try blockOn { await self.terminate() } }
         return true
@@ -113,10 +130,8 @@ public final class Containerd: Sendable {
 
     /// What a sandbox needs of the host and does not find. Blocking.
     func missingPrograms() -> [String] {
-        let ports: [String] = HostPortKeeper.needsPortmap ? ["portmap"] : []
-        let names: [String] =
-            network.node.cni == nil ? ["bridge", "host-local", "loopback"] + ports : []
-        return (Self.programs + names.map { "\(plugins)/\($0)" })
+        let needsPortmap: Bool = plugins != nil && HostPortKeeper.needsPortmap
+        return (Self.programs + (needsPortmap ? [Self.portmap ?? "portmap"] : []))
             .filter { HostProgram.find($0) == nil }
     }
 
@@ -166,12 +181,14 @@ public final class Containerd: Sendable {
         state.update { $0.isStopping = true }
         await terminate()
         try? await thread.shutdownGracefully()
+        try? await onThread { [plugins] in plugins?.stop() }
         Files.remove(files.pidFile)
         Files.remove(files.socket)
     }
 
     /// Removes the run directory, unless a container's file system is still mounted in it.
     func removeState() {
+        plugins?.uninstall()
         // containerd 2 leaves this mount behind when a sandbox dies by itself.
         let sandboxes: String = files.run + "/state/io.containerd.grpc.v1.cri/sandboxes"
         // If they cannot be listed, their mounts stay and keep the directory.

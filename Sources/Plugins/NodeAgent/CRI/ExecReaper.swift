@@ -15,7 +15,7 @@ package final class ExecReaper: Sendable {
 
     /// Times are clock ticks since boot, as in /proc.
     package typealias Exec = (began: Int, isAbandoned: Bool)
-    private typealias Leader = (pid: Int32, parent: Int32, started: Int)
+    private typealias Leader = (session: Int32, parent: Int32, started: Int)
 
     private let running: Locked<[String: [UInt64: Exec]]> = Locked([:])
     /// The execs whose input is open.
@@ -87,7 +87,7 @@ package final class ExecReaper: Sendable {
     {
         let execs: [Exec] = running.withLock { Array($0[container, default: [:]].values) }
         let victims: [Int] = Self.abandoned(starts: leaders.map(\.started), execs: execs)
-        for index in victims { Glibc.kill(-leaders[index].pid, signal) }
+        for index in victims { Glibc.kill(-leaders[index].session, signal) }
         return !victims.isEmpty
     }
 
@@ -111,18 +111,21 @@ package final class ExecReaper: Sendable {
         return result
     }
 
-    /// The session leaders in a container's cgroup that are younger siblings of its first process.
+    /// The processes in a container's cgroup that are younger siblings of its first process, and
+    /// head a session. runc makes a command its session's leader. With crun, the leader is a helper
+    /// that has ended.
     private static func commands(in container: String) -> [Leader] {
         var leaders: [Leader] = []
         for name in Files.kernelEntries("/proc") {
-            guard let pid = Int32(name), pid > 1, getsid(pid) == pid,
+            guard let pid = Int32(name), pid > 1, case let session = getsid(pid), session > 1,
+                session == pid || getsid(session) < 0,
                 Files.kernelText("/proc/\(pid)/cgroup")?.contains(container) == true,
                 let tail = Files.kernelText("/proc/\(pid)/stat")?.split(separator: ")").last
             else { continue }
             let fields: [Substring] = tail.split(separator: " ")
             guard fields.count > 19, let parent = Int32(fields[1]), let started = Int(fields[19])
             else { continue }
-            leaders.append((pid, parent, started))
+            leaders.append((session, parent, started))
         }
         leaders.sort { $0.started < $1.started }
         return leaders.dropFirst().filter { $0.parent == leaders[0].parent }

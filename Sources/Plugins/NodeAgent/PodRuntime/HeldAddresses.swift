@@ -1,36 +1,23 @@
 package import Basics
-import Glibc
-package import Host
 
-/// Keeps the CNI plugin host-local from giving out addresses at which the cluster still looks for
-/// other pods. The plugin's records do not survive a stop, but the pods' statuses do. Blocking.
+/// Keeps new pods from getting addresses at which the cluster still looks for other pods. The
+/// records of the addresses do not survive a stop, but the pods' statuses do. Blocking.
 package final class HeldAddresses: Sendable {
     /// By then, Services and policies have followed the pods' new statuses.
     private static let holdMilliseconds: UInt64 = 60_000
-    /// The plugin takes this for the id of the sandbox that has the address.
+    /// This stands for the id of the sandbox that has the address.
     private static let owner: String = "held by martlet"
 
-    private let folder: String
+    private let folder: AddressFolder
     /// This is nil while nothing is held.
     private let end: Locked<MonotonicTime?> = Locked(nil)
 
-    /// `folder` has the plugin's file for each address of one network.
-    package init(folder: String) { self.folder = folder }
+    package init(folder: AddressFolder) { self.folder = folder }
 
     /// Holds those of the addresses that no sandbox has.
-    package func hold(_ addresses: [IPAddress], now: MonotonicTime) throws(FileError) {
+    package func hold(_ addresses: [IPAddress], now: MonotonicTime) throws {
         end.withLock { $0 = now.advanced(milliseconds: Self.holdMilliseconds) }
-        guard !addresses.isEmpty else { return }
-        try Files.makeDirectories(folder, mode: 0o755)
-        // A link appears with its content, and never replaces a file that the plugin has just made.
-        let original: String = folder + ".held"
-        try Files.replace(original, with: Bytes(Self.owner.utf8))
-        defer { Files.remove(original) }
-        for path in addresses.map({ "\(folder)/\($0)" }) {
-            guard unsafe link(original, path) == 0 || errno == EEXIST else {
-                throw FileError(operation: "link", path: path, code: errno)
-            }
-        }
+        if !addresses.isEmpty { try folder.reserve(addresses, for: Self.owner) }
     }
 
     package func isDue(at now: MonotonicTime) -> Bool {
@@ -39,13 +26,7 @@ package final class HeldAddresses: Sendable {
 
     /// Frees all that is held, also by an earlier agent.
     package func release() throws {
-        // Without the lock, a second caller could remove a file that the plugin has made anew.
-        try end.withLock { end in
-            for name in try Files.entriesIfPresent(folder) {
-                let path: String = "\(folder)/\(name)"
-                if try Files.readTextIfPresent(path) == Self.owner { Files.remove(path) }
-            }
-            end = nil
-        }
+        try folder.release(Self.owner)
+        end.withLock { $0 = nil }
     }
 }

@@ -1,12 +1,22 @@
 package import AgentCore
 import Basics
 import Documents
-import Host
+package import Host
 import PluginParameters
 
 extension PodNetwork {
-    /// The CNI configuration that attaches pods to the node's bridge.
-    func cniConfiguration(addressFolder: String, withPortmap: Bool) -> JSON {
+    /// The CNI configuration that attaches pods to the node's bridge. With an `addressFolder` it
+    /// names the standard plugins, and otherwise `NetworkPlugin`.
+    func cniConfiguration(addressFolder: String?, withPortmap: Bool) -> JSON {
+        let first: JSON = addressFolder.map(bridgePlugin) ?? ["type": .string(NetworkPlugin.name)]
+        let ports: JSON = ["type": "portmap", "capabilities": ["portMappings": true]]
+        return [
+            "cniVersion": NetworkPlugin.version, "name": .string(bridge),
+            "plugins": .array(withPortmap ? [first, ports] : [first]),
+        ]
+    }
+
+    private func bridgePlugin(addressFolder: String) -> JSON {
         var ipam: JSON = [
             "type": "host-local", "subnet": .string(range.description),
             "dataDir": .string(addressFolder),
@@ -20,11 +30,16 @@ extension PodNetwork {
             "hairpinMode": true, "ipMasq": false, "ipam": ipam,
         ]
         bridge["mtu"] = node.mtu.map(JSON.integer)
-        let ports: JSON = ["type": "portmap", "capabilities": ["portMappings": true]]
-        let plugins: [JSON] = withPortmap ? [bridge, ports] : [bridge]
-        return [
-            "cniVersion": "0.4.0", "name": .string(self.bridge), "plugins": .array(plugins),
-        ]
+        return bridge
+    }
+}
+
+extension ContainerdFiles {
+    /// Writes the CNI configuration. Returns whether it was missing or different. Blocking.
+    package func writeConfiguration(of network: PodNetwork) throws(FileError) -> Bool {
+        let cni: JSON = network.cniConfiguration(
+            addressFolder: nil, withPortmap: HostPortKeeper.needsPortmap)
+        return try Self.keep(cni.description, at: networks + "/10-martlet.conflist")
     }
 }
 

@@ -52,6 +52,8 @@ package struct PodNetwork: Sendable {
         legacy = (shared, shared + String(slot, radix: 16) + "-")
     }
 
+    /// The range of IPv4, and that of IPv6 if there is one.
+    package var ranges: [IPNetwork] { [range, ipv6Range].compactMap { $0 } }
     package var gateway: UInt32 { base | 1 }
     private var prefixLength: Int32 { Int32(range.prefixLength) }
 
@@ -102,36 +104,32 @@ package struct PodNetwork: Sendable {
 
     package func makeBridge() throws(RuntimeError) {
         guard isIsolated, node.cni == nil else { return }
-        var error: Int32 = unsafe martlet_net_bridge(bridge, gateway, prefixLength)
-        KernelSettings.ignoreRouterAdvertisements(on: bridge)
-        if error == 0, let own = ipv6Address(matching: gateway) {
-            error = unsafe martlet_add_ipv6(0, bridge, own.bytes, 64, nil)
-        }
-        guard error == 0 else {
-            throw RuntimeError(
-                "NetworkNotReady", "making the bridge \(bridge): \(errnoText(error))")
+        do {
+            let code: Int32 = unsafe martlet_net_bridge(bridge, gateway, prefixLength)
+            guard code == 0 else { throw KernelError(errnoText(code)) }
+            KernelSettings.ignoreRouterAdvertisements(on: bridge)
+            guard let ipv6Range, let own = ipv6Address(matching: gateway) else { return }
+            KernelSettings.set("ipv6/conf/\(bridge)/accept_dad", to: "0")
+            try VethPair.add(own, in: ipv6Range, to: bridge)
+        } catch {
+            throw RuntimeError("NetworkNotReady", "making the bridge \(bridge): \(error)")
         }
     }
 
-    /// Connects the network namespace of a process to the bridge. Returns 0 or an errno.
-    package func attach(_ pid: Int32, address: UInt32) -> Int32 {
-        // If this fails, so does the next step.
-        if lacksBridge { try? makeBridge() }
-        let link: String = linkName(address)
-        var error: Int32 = unsafe martlet_net_attach(
-            pid, bridge, link, address, prefixLength, gateway)
-        forgetNeighbours([IPAddress(v4: address), ipv6Address(matching: address)])
-        if let mtu = node.mtu.map(Int32.init(clamping:)), mtu != 1_500 {
-            if error == 0 { error = unsafe martlet_set_mtu(0, link, mtu) }
-            if error == 0 { error = unsafe martlet_set_mtu(pid, "eth0", mtu) }
-        }
-        if error == 0, let own = ipv6Address(matching: address),
-            let router = ipv6Address(matching: gateway)
-        {
-            error = unsafe martlet_add_ipv6(pid, "eth0", own.bytes, 64, router.bytes)
-        }
-        if error == 0 { Self.announce(in: Self.namespace(of: pid), through: link) }
-        return error
+    /// Connects the network namespace of a process to the bridge. Blocking.
+    package func attach(_ pid: Int32, address: UInt32) throws {
+        let pair = VethPair(hostEnd: linkName(address), namespace: Self.namespace(of: pid))
+        // The kernel may not have removed the link of the address's last holder yet.
+        unsafe martlet_net_delete(pair.hostEnd)
+        let addresses: [IPAddress?] = [IPAddress(v4: address), ipv6Address(matching: address)]
+        try connect(pair, addresses: zip(addresses.compactMap { $0 }, ranges).map { ($0, $1) })
+        forgetNeighbours(addresses)
+        Self.announce(in: pair.namespace, through: pair.hostEnd)
+    }
+
+    func connect(_ pair: VethPair, addresses: [(IPAddress, in: IPNetwork)]) throws {
+        if lacksBridge { try makeBridge() }
+        try pair.create(on: bridge, mtu: node.mtu, addresses: addresses)
     }
 
     /// Announces the addresses of a sandbox that the CNI plugins have just connected. Blocking.

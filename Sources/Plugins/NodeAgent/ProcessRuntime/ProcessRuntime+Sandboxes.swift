@@ -148,8 +148,7 @@ extension ProcessRuntime {
         guard hasNetwork, let address = PodNetwork.parse(sandbox.ip) else { return .success(pid) }
         let network: PodNetwork = state.withLock { $0.network }
         do {
-            let code: Int32 = network.attach(pid, address: address)
-            guard code == 0 else { throw RuntimeError("CreatePodSandboxError", errnoText(code)) }
+            try network.attach(pid, address: address)
             let link: PodNetwork.PodLink = .named(network.linkName(address), pid: pid)
             try network.disableUnusedIPv6(of: link)
             try network.confine(link, of: pod)

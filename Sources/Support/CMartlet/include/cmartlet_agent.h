@@ -10,11 +10,6 @@
 
 // Makes the bridge if need be, gives it the address and brings it up.
 int martlet_net_bridge(const char *name, uint32_t address, int prefix);
-// Gives the network namespace of process `pid` an interface eth0 on the bridge, with the address
-// and a default route; `host_name` is the host's end.
-int martlet_net_attach(
-    int32_t pid, const char *bridge, const char *host_name, uint32_t address, int prefix,
-    uint32_t gateway);
 int martlet_net_delete(const char *name);
 // Names of the interfaces that begin with `prefix`, each followed by a newline; cut at `count`.
 int martlet_net_list(const char *prefix, char *names, size_t count);

@@ -15,14 +15,6 @@ void martlet_leave_network(int own);
 // errno.
 int martlet_reject_ipv4(const uint8_t *address);
 
-// These act in the network namespace of process `pid`, or in the caller's for 0. They return 0 or
-// an errno.
-int martlet_set_mtu(int32_t pid, const char *name, int mtu);
-// Adds an address of 16 bytes without duplicate detection, and a default route unless `gateway` is
-// NULL.
-int martlet_add_ipv6(
-    int32_t pid, const char *name, const uint8_t *address, int prefix, const uint8_t *gateway);
-
 // Deletes the entry of an address of 4 or 16 bytes from the interface's ARP or NDP cache.
 void martlet_forget_neighbour(const char *name, const uint8_t *address, uint8_t length);
 

@@ -21,14 +21,14 @@ import Testing
             try Files.write(Bytes("sandbox".utf8), to: "\(folder)/\(name)")
         }
         let wanted = addresses(asked).compactMap { IPAddress($0) }
-        try HeldAddresses(folder: folder).hold(wanted + wanted, now: .now())
+        try HeldAddresses(folder: AddressFolder(folder)).hold(wanted + wanted, now: .now())
         #expect(Set(try Files.entriesIfPresent(folder)) == addresses(taken | asked))
-        try HeldAddresses(folder: folder).release()
+        try HeldAddresses(folder: AddressFolder(folder)).release()
         #expect(Set(try Files.entriesIfPresent(folder)) == addresses(taken))
     }
 
     @Test func aHoldIsDueOnceAfterAMinute() throws {
-        let (held, start) = (HeldAddresses(folder: folder), MonotonicTime.now())
+        let (held, start) = (HeldAddresses(folder: AddressFolder(folder)), MonotonicTime.now())
         let end = start.advanced(milliseconds: 60_000)
         try held.hold([], now: start)
         #expect(!held.isDue(at: start.advanced(milliseconds: 59_999)))
