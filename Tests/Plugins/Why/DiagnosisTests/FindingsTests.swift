@@ -28,6 +28,7 @@ struct FindingsTests {
         ("waiting: {reason: ImagePullBackOff, message: no image found in image index}", true),
         ("waiting: {reason: ErrImagePull, message: not found}", false),
         ("terminated: {exitCode: 128, reason: StartError, message: exec format error}", true),
+        ("terminated: {exitCode: 128, reason: StartError, message: Exec format error}", true),
         ("terminated: {exitCode: 128, reason: StartError, message: no such file}", false),
     ])
     func anImageOfAnotherArchitectureIsNamed(state: String, isNamed: Bool) throws {

@@ -136,8 +136,10 @@ extension Examination {
     private static func advice(onFailedStartOf container: CoreV1.Container, _ message: String)
         -> String
     {
-        if message.contains("exec format error") { return architectureAdvice }
-        if message.contains("not a directory"), message.contains("mount") {
+        // crun, unlike runc, begins the system's error with a capital.
+        let cause: String = message.lowercased()
+        if cause.contains("exec format error") { return architectureAdvice }
+        if cause.contains("not a directory"), cause.contains("mount") {
             return
                 "a folder is mounted on a file, or a file on a folder: check mountPath and subPath"
         }
@@ -162,7 +164,7 @@ extension Examination {
             return "the command comes from the volume \(cover.name) at \(cover.mountPath): check "
                 + "that its subPath exists and is executable, as with defaultMode 0755"
         }
-        return message.lowercased().contains("permission denied")
+        return cause.contains("permission denied")
             ? "make the command in the volume \(cover.name) executable, as with defaultMode 0755"
             : "the volume \(cover.name) hides what the image has in \(cover.mountPath): mount it "
                 + "elsewhere, or mount single files with subPath"
