@@ -34,17 +34,6 @@ def require_containerd():
             raise unittest.SkipTest(f"{program} is not installed")
 
 
-def require_crun():
-    """Returns crun's path, once this mount namespace looks like a host on which it runs."""
-    program = shutil.which("crun")
-    if not program or os.getuid() != 0 or not os.environ.get("MARTLET_ISOLATED"):
-        raise unittest.SkipTest("needs crun, root and tools/isolated")
-    # crun does not support controllers in both versions of cgroups, so this leaves only v1.
-    if os.path.ismount("/sys/fs/cgroup/unified"):
-        run(["umount", "/sys/fs/cgroup/unified"])
-    return program
-
-
 def digest(data):
     return "sha256:" + hashlib.sha256(data).hexdigest()
 

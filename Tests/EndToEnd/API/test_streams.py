@@ -6,6 +6,7 @@ import os
 import pathlib
 import random
 import re
+import shutil
 import signal
 import socket
 import subprocess
@@ -14,7 +15,8 @@ import unittest
 
 from api_client import tls_context
 from cluster import CLIENTS, KUBECTL, Cluster, free_ports, is_gone, run, wait_for
-from images import BUSYBOX, require_containerd, require_crun
+from images import BUSYBOX, require_containerd
+from kubelets import private_cgroups
 from pods import IDLE, PodTools, container, pod, resource
 
 PROTOCOLS = ("websocket", "spdy")
@@ -32,10 +34,10 @@ busybox httpd -p 127.0.0.1:81; busybox httpd -p 80; echo up
 
 class StreamTests(PodTools):
     @classmethod
-    def start(cls, **options):
+    def start(cls, prefix=(), **options):
         cls.cluster = Cluster(**options)
         cls.addClassCleanup(cls.cluster.close)
-        cls.cluster.up()
+        cls.cluster.up(prefix=prefix)
         web = pod("web", container(
             SERVER, ports=[{"containerPort": 80}],
             readinessProbe={"exec": {"command": ["busybox", "wget", "-qO-", "127.0.0.1"]},
@@ -97,7 +99,7 @@ class StreamTests(PodTools):
             self.assertEqual("POST" in err, protocol == "spdy", err)
             code, _, err = self.call(protocol, "exec", "web", "--", "absent")
             self.assertEqual(code, 1)
-            self.assertIn("executable file not found", err)
+            self.assertRegex(err, "executable file (`absent` )?not found")
 
     def test_a_terminal_is_resized(self):
         for protocol in PROTOCOLS:
@@ -224,14 +226,16 @@ class Containerd(StreamTests, unittest.TestCase):
         self.assertEqual(process.wait(60), 0)
 
 
+@unittest.skipUnless(shutil.which("crun"), "crun is not installed")
 class Crun(Containerd):
     """crun, unlike runc, does not make a command the leader of its session."""
 
     @classmethod
     def setUpClass(cls):
-        require_crun()
-        super().setUpClass()
-        if "new pods use runc" in pathlib.Path(cls.cluster.directory, "node-1/agent.log").read_text():
+        require_containerd()
+        cls.start(cls.enterClassContext(private_cgroups()), replicas=1,
+                  flags=["--runtime=containerd"])
+        if "use runc" in pathlib.Path(cls.cluster.directory, "node-1/agent.log").read_text():
             raise unittest.SkipTest("this crun does not work with this containerd")
 
 

@@ -10,7 +10,8 @@ import unittest
 
 from cluster import Cluster, run, wait_for
 from dual_stack_cases import DUAL_STACK
-from images import require_containerd, require_crun
+from images import require_containerd
+from kubelets import private_cgroups
 from network import require_isolated_root
 from pods import IDLE, PodTools, container, pod
 
@@ -18,12 +19,12 @@ STANDARD = "/usr/lib/cni:/usr/libexec/cni:/opt/cni/bin"
 
 
 class Node(PodTools, unittest.TestCase):
-    def start(self, *flags, path=""):
+    def start(self, *flags, path="", prefix=()):
         require_isolated_root()
         require_containerd()
         self.cluster = Cluster(replicas=1, flags=["--runtime=containerd", *flags])
         self.addCleanup(self.cluster.close)
-        self.cluster.up(seconds=300, env={"PATH": path + os.environ["PATH"]})
+        self.cluster.up(seconds=300, env={"PATH": path + os.environ["PATH"]}, prefix=prefix)
         self.node = pathlib.Path(self.cluster.directory, "node-1")
         self.state = (self.node / "containerd.sock").readlink().parent
 
@@ -60,7 +61,8 @@ class Network(Node):
             "isDefaultGateway": True, "hairpinMode": True, "ipMasq": False, "mtu": 1400,
             "ipam": {"type": "host-local", "dataDir": f"{self.state}/addresses",
                      "ranges": [[{"subnet": one}] for one in self.ranges]}}
-        return run([shutil.which(plugin, path=folder)], input=json.dumps(settings), check=check, env={
+        program = shutil.which(plugin, path=folder)
+        return run([program], input=json.dumps(settings), check=check, env={
             "CNI_COMMAND": command, "CNI_CONTAINERID": name * 64, "CNI_IFNAME": "eth0",
             "CNI_NETNS": f"/run/netns/{name}" if has_namespace else "", "CNI_PATH": folder}).out
 
@@ -151,13 +153,34 @@ class Crun(Node):
     def restart_agent(self):
         os.kill(self.cluster.pid("node-1"), signal.SIGKILL)
 
+    def check_sandboxes(self, count):
+        """Their short seccomp profile lets them sleep, and start another sleep after a signal."""
+        bundles = [path.parent for path in self.state.glob("state/*.task/k8s.io/*/config.json")
+                   if "2147483647" in path.read_text()]
+        self.assertEqual(len(bundles), count)
+        for bundle in bundles:
+            shell = int((bundle / "init.pid").read_text())
+            self.assertIn("Seccomp:\t2", pathlib.Path(f"/proc/{shell}/status").read_text())
+
+            def sleeper(former="", shell=shell):
+                child = run(["pgrep", "--parent", str(shell)]).out.split()[0]
+                place = pathlib.Path(f"/proc/{child}/wchan").read_text()
+                return child != former and "nanosleep" in place and child
+            first = wait_for("the sandbox sleeps", sleeper)
+            os.kill(int(first), signal.SIGKILL)
+            wait_for("it sleeps again", lambda first=first: sleeper(first))
+
     def test_it_is_the_default_once_it_works_and_running_pods_keep_theirs(self):
-        program = require_crun()
+        program = shutil.which("crun")
+        require_isolated_root()
+        if not program:
+            self.skipTest("crun is not installed")
         folder = pathlib.Path("/run/martlet/programs")
         folder.mkdir()
-        (folder / "crun").write_text(f'#!/bin/sh\n[ -e "$0.works" ] && exec {program} "$@"\n')
+        sabotage = 'case "$*" in *" create "*) [ -e "$0.works" ] || exit 1; esac'
+        (folder / "crun").write_text(f'#!/bin/sh\n{sabotage}; exec {program} "$@"\n')
         (folder / "crun").chmod(0o755)
-        self.start(path=f"{folder}:")
+        self.start(path=f"{folder}:", prefix=self.enterContext(private_cgroups()))
         self.idle("first")
         self.assertIn("no sandbox starts with crun", (self.node / "agent.log").read_text())
 
@@ -175,5 +198,17 @@ class Crun(Node):
         for name in names:
             self.until(name, lambda name=name: self.shell(name, "echo alive") == "alive\n")
             self.assertEqual(self.main(name)["restartCount"], 0)
+        self.check_sandboxes(len(names))
         self.cluster.kubectl("delete", "pod", *names)
-        self.assertEqual(list(self.state.glob("*run*/k8s.io/*")), [])
+        self.assertEqual(list(self.state.glob("*run*/k8s.io/[0-9a-f]*")), [])
+
+    def test_it_does_not_take_pods_out_of_the_nodes_cgroup_of_v1(self):
+        require_isolated_root()
+        if not shutil.which("crun") or not os.path.exists("/sys/fs/cgroup/memory/tasks"):
+            self.skipTest("needs crun and cgroups v1")
+        nest = 'mkdir "$0"; echo 0 >"$0/cgroup.procs"; exec "$@"'
+        self.start(prefix=[*self.enterContext(private_cgroups()),
+                           "sh", "-ec", nest, "/sys/fs/cgroup/memory/service"])
+        self.idle("kept")
+        self.assertEqual(self.handler("kept"), "runc")
+        self.assertNotIn("crun", (self.node / "agent.log").read_text())

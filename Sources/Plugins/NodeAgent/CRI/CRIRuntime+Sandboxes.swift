@@ -73,9 +73,10 @@ extension CRIRuntime {
             try await retire(earlier, of: configuration.uid)
             let attempt: UInt32 = earlier.map { $0.metadata.attempt &+ 1 }.max() ?? 0
             let config: CRIPodSandboxConfig = mapping.sandbox(configuration, attempt: attempt)
-            let handler: String =
-                configuration.handler.isEmpty ? state.value.defaultHandler : configuration.handler
-            let id: String = try await client.runSandbox(config, handler: handler)
+            let id: String =
+                configuration.handler.isEmpty
+                ? try await runSandbox(config, asDefault: state.value.defaultHandler)
+                : try await client.runSandbox(config, handler: configuration.handler)
             if !config.portMappings.isEmpty { await hostPorts.open(sandbox: id) }
             started = try await remember(id, config.metadata, isReady: true)
         } catch {
@@ -87,6 +88,20 @@ extension CRIRuntime {
             throw RuntimeError("CreatePodSandboxError", "the runtime gave the pod no address")
         }
         return started
+    }
+
+    /// Starts a sandbox without a RuntimeClass, and returns its id. Only these get the short
+    /// seccomp profile, because the node's trial proves it for no other handler.
+    func runSandbox(_ config: CRIPodSandboxConfig, asDefault handler: String) async throws(CRIError)
+        -> String
+    {
+        var config: CRIPodSandboxConfig = config
+        if let daemon {
+            config.linux.securityContext.seccomp.profileType = .localhost
+            config.linux.securityContext.seccomp.localhostRef = SandboxSeccomp.path(
+                in: daemon.files)
+        }
+        return try await client.runSandbox(config, handler: handler)
     }
 
     /// This node's sandboxes of a pod. The cluster from which this one was restored may have left

@@ -56,7 +56,7 @@ extension CRIRuntime {
     /// has. That sandbox stays for the caller to remove. A running pod keeps its handler.
     func tryCrun() async -> Bool {
         let name: String = "crun"
-        guard let daemon, features.hasAllOfDefault(name),
+        guard let daemon, features.hasAllOfDefault(name), mapping.cgroups.isIndependentOfRuntime,
             (try? await host.blocking { try daemon.allowsCrunAsDefault() }) == true
         else {
             state.update { $0.defaultHandler = "" }
@@ -116,7 +116,7 @@ extension CRIRuntime {
         sandbox.hostname = Self.trialID
         var config: CRIPodSandboxConfig = mapping.sandbox(sandbox, attempt: 0)
         config.labels = trialLabels
-        return try await client.runSandbox(config, handler: handler)
+        return try await runSandbox(config, asDefault: handler)
     }
 
     /// Waits until the program of the trial's sandbox has gone to sleep, or has ended.

@@ -77,6 +77,7 @@ public final class Containerd: Sendable {
         state = Watched(State(configuration: configuration))
         try configuration.write()
         _ = try files.writeConfiguration(of: network)
+        try SandboxSeccomp.keep(in: files)
         try plugins?.start()
     }
 
@@ -119,6 +120,7 @@ public final class Containerd: Sendable {
     func restoreFiles() throws -> Bool {
         if !Files.exists(files.run) { try files.prepare() }
         if !Files.exists(files.config) { try state.value.configuration.write() }
+        try SandboxSeccomp.keep(in: files)
         let hadPlugins: Bool = plugins?.isIntact ?? true
         if !hadPlugins { try plugins?.start() }
         let hadFolder: Bool = Files.exists(files.networks)

@@ -55,6 +55,13 @@ public struct Cgroup: Sendable {
         return directories[controller].map { $0 + "/" + file } ?? ""
     }
 
+    /// Whether it is at the mount point in every hierarchy of v1.
+    var isTop: Bool {
+        directories.values.allSatisfy {
+            $0.trimmingPrefix(Self.mountPoint).split(separator: "/").count == 1
+        }
+    }
+
     /// The file that pauses its processes; empty if there is no freezer.
     package var freezerFile: String { path(isV2 ? "cgroup.freeze" : "freezer.state") }
 

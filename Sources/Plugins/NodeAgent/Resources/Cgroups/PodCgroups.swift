@@ -48,6 +48,10 @@ public struct PodCgroups: Sendable {
         return base.isV2 || usesSystemd ? path : String(path.dropFirst())
     }
 
+    /// Whether `parent` also means the same to a runtime that takes a relative path from the top of
+    /// each hierarchy, as crun does. Its containers would otherwise escape the limits above them.
+    public var isIndependentOfRuntime: Bool { base.isV2 || usesSystemd || base.isTop }
+
     /// Whether the text names that pod's cgroup, in the form of either driver.
     public static func isNamed(pod uid: String, in text: String) -> Bool {
         text.contains("/pod\(uid)/") || text.contains("-" + Slice(["pod" + uid]).unit)
