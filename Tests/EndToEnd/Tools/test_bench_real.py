@@ -6,12 +6,15 @@ import subprocess
 import sys
 import tempfile
 import unittest
+from functools import partial
 from xml.etree import ElementTree
 
 from cluster import BENCH_ENVIRONMENT, ROOT
 
 sys.path.append(str(ROOT / "tools" / "benchmarks"))
 from cpu import median_interval
+from real import measure
+from real_built_in import first_lists
 from real_objects import varied_pod
 from real_record import chart, record
 from real_results import Results, Row, difference
@@ -97,3 +100,12 @@ class CommandTests(unittest.TestCase):
         self.assertIn("Of 2 rows", done.stdout, done.stderr)
         self.assertNotIn("DIFFERS", done.stdout)
         self.assertEqual(done.returncode, int("UNDER" in done.stdout), done.stderr)
+
+    @unittest.skipIf(missing_peer(), missing_peer())
+    def test_one_row_counts_the_writes_with_the_first_list(self):
+        rows = measure([{"first": partial(first_lists, scale=1)}], False, False).rows
+        listed, both = rows[1:3]
+        self.assertRegex(listed.name + both.name, "^first list of 20 Secrets.*write 20 Secrets")
+        self.assertGreater(both.server, listed.server)
+        self.assertGreater(both.upstream, listed.upstream)
+        self.assertNotIn("DIFFERS", str([row.misses for row in rows]))
