@@ -78,6 +78,36 @@ func `Large Secrets are the same from outlines, buffers and documents`(cacheByte
     #expect(cache.byteCount <= cacheBytes)
 }
 
+@Test func `Writes and events of large Secrets are the same from outlines and documents`()
+    async throws
+{
+    let cluster = try await TestCluster()
+    var random = SeededRandom(seed: 129)
+    let watch: String = "\(secrets)?watch=1&resourceVersion=\(cluster.store.revision)"
+    for number in 0..<8 {
+        // Some messages end just beside the end of a buffer.
+        let size: Int =
+            number < 4 ? (128 << 10) - random.below(600) : 50_000 + random.below(200_000)
+        let body: JSON = secret("s\(number)", ["k": .string(base64(count: size, &random))])
+        let written = await cluster.ask("POST", secrets, body, accept: protobuf)
+        let path: String = "\(secrets)/s\(number)"
+        let isSame: Bool =
+            written.body == ProtobufEncoder(await cluster.ask("GET", path).json)?.bytes
+        #expect(isSame, "\(size)")
+        _ = await cluster.ask("DELETE", path)
+    }
+    let documents: TestStream = cluster.begin("GET", watch)
+    var expected: Bytes = []
+    for event in await documents.events(16) {
+        let encoder = try #require(event["object"].flatMap { ProtobufEncoder($0) })
+        encoder.appendEvent(event["type"]?.stringValue ?? "", to: &expected)
+    }
+    documents.stop()
+    let events = await cluster.ask("GET", watch + "&timeoutSeconds=1", accept: protobuf)
+    let isSame: Bool = events.body == expected
+    #expect(isSame)
+}
+
 @Test func `A piece of a list may end at any byte of an item`() async throws {
     let cluster = try await TestCluster()
     var random = SeededRandom(seed: 113)

@@ -12,15 +12,19 @@ enum EncodedObject: Sendable {
 
     /// Copies the bytes into the transport's buffers. Those have a power of two as their capacity,
     /// so several of falling sizes waste nothing.
-    static func buffered(_ bytes: Bytes) -> [EncodedPart] {
-        var parts: [EncodedPart] = []
-        var rest: ArraySlice<UInt8> = bytes[...]
-        while rest.count >= bufferBytesMin {
-            let size: Int = 1 << (Int.bitWidth - 1 - rest.count.leadingZeroBitCount)
-            parts.append(.buffer(ByteBuffer(bytes: rest.prefix(size))))
-            rest = rest.dropFirst(size)
+    var buffered: [EncodedPart] {
+        var (parts, rest): ([EncodedPart], [EncodedPart]) = ([], [])
+        append(to: &rest)
+        rest.reverse()
+        var left: Int = count
+        while left >= Self.bufferBytesMin {
+            var room: Int = 1 << (Int.bitWidth - 1 - left.leadingZeroBitCount)
+            left -= room
+            var piece: [EncodedPart] = []
+            rest.pop(into: &piece, room: &room)
+            parts += piece.buffers.map(EncodedPart.buffer)
         }
-        return parts + [.bytes(Bytes(rest)[...])]
+        return parts + [.bytes(Bytes(joining: rest.reversed())[...])]
     }
 
     /// Fills the gaps with the text of the stored value. Nil if the outline is of another value.

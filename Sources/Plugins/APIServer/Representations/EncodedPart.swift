@@ -23,7 +23,7 @@ enum EncodedPart: Sendable {
 
     /// Two parts with the same bytes. The first has at most `size`, which must lie within this
     /// part, unless that is inside the first group of base64: then it is this group, decoded.
-    func split(at size: Int) -> (EncodedPart, EncodedPart) {
+    fileprivate func split(at size: Int) -> (EncodedPart, EncodedPart) {
         switch self {
         case .bytes(let bytes): return (.bytes(bytes.prefix(size)), .bytes(bytes.dropFirst(size)))
         case .buffer(var buffer):
@@ -104,6 +104,20 @@ extension Bytes {
 }
 
 extension [EncodedPart] {
+    /// For parts of which the next is last. Moves as many bytes to `piece` as there is room for.
+    mutating func pop(into piece: inout [EncodedPart], room: inout Int) {
+        while room > 0, let part: EncodedPart = popLast() {
+            let count: Int = part.count
+            if count <= room {
+                piece.append(part)
+                room -= count
+            } else {
+                let (first, rest): (EncodedPart, EncodedPart) = part.split(at: room)
+                self += [rest, first]
+            }
+        }
+    }
+
     /// The same bytes for the transport. Buffers are passed on, and what lies between is joined.
     var buffers: [ByteBuffer] {
         var buffers: [ByteBuffer] = []

@@ -67,12 +67,7 @@ struct Representer: Sendable {
 
     /// An item of a list or a row of a table, without what separates it from the others.
     func element(_ item: ReadItem, memo: TranscodingMemo? = nil) throws(APIError) -> EncodedObject {
-        if wanted.media == .protobuf {
-            guard isLong(item) else { return try message(item, memo) }
-            if let known: EncodedObject = cachedMessage(item) { return known }
-            if let outlined: EncodedObject = try outlined(item) { return outlined }
-            return try message(item, memo)
-        }
+        if wanted.media == .protobuf { return try message(item, memo) }
         let text: Bytes =
             switch wanted.form {
             case .full: try bytes(kind.custom == nil ? .listItem : .json, item)
@@ -149,9 +144,13 @@ struct Representer: Sendable {
         if let part: ArraySlice<UInt8> = metadataOfWhole(item) { return .whole(part) }
         guard isLong(item) else { return .whole(try bytes(messageForm, item, memo)[...]) }
         if let known: EncodedObject = cachedMessage(item) { return known }
-        let made: Bytes = try make(.protobuf, item, memo)
-        guard use != .event else { return .whole(made[...]) }
-        let parts: [EncodedPart] = EncodedObject.buffered(made)
+        let outlined: EncodedObject? = try outlined(item)
+        // Decoding base64 for each list costs less than the fresh memory to keep the result.
+        if let outlined, use == .list { return outlined }
+        let made: EncodedObject =
+            if let outlined { outlined } else { .whole(try make(.protobuf, item, memo)[...]) }
+        guard use != .event else { return made }
+        let parts: [EncodedPart] = made.buffered
         cache?.keep(.parts(parts), for: key(.protobuf, item), isListed: use == .list)
         return .parts(parts)
     }
@@ -164,11 +163,13 @@ struct Representer: Sendable {
         }
     }
 
-    /// Decoding base64 for each list costs less than the fresh memory to keep the result.
+    /// The message with its long base64 still in the stored value, which spares three copies.
     private func outlined(_ item: ReadItem) throws(APIError) -> EncodedObject? {
         guard kind.storageKind === kind, ProtobufOutline.suits(kind.message) else { return nil }
         let source: StoredItem = try item.stored(as: kind)
-        if let known: ProtobufOutline = item.cachedObject?.outline {
+        if let known: ProtobufOutline = item.cachedObject?.outline,
+            item.shownRevision == item.revision
+        {
             return EncodedObject(known, of: source.stored.value)
         }
         let key: RepresentationCache.Key = key(.outline, item)

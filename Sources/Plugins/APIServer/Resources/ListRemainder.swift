@@ -46,15 +46,8 @@ struct ListRemainder: Sendable {
         var piece: [EncodedPart] = []
         var room: Int = APIResponse.partBytes
         while room > 0, !isAtEnd {
-            if let part: EncodedPart = parts.popLast() {
-                let count: Int = part.count
-                if count <= room {
-                    piece.append(part)
-                    room -= count
-                } else {
-                    let (first, rest): (EncodedPart, EncodedPart) = part.split(at: room)
-                    parts += [rest, first]
-                }
+            if !parts.isEmpty {
+                parts.pop(into: &piece, room: &room)
             } else if !cursor.isAtEnd {
                 if takeCachedElements() { continue }
                 // An object with an outline is only read, which costs less on the sending core.
