@@ -141,9 +141,13 @@ private struct Servers {
                 $0.begin("GET", servers.path + "?watch=1&labelSelector=on", accept: form)
             }
         }
+        let binary: [TestStream] = [servers.lean, servers.plain].map {
+            $0.begin("GET", servers.path + "?watch=1&labelSelector=on", accept: protobuf)
+        }
         var (count, selected): (Int, Set<Int>) = (4, [0, 1, 2, 3])
         for step in 0..<8 {
             for watch in pairs.joined() { _ = await watch.events(count) }
+            for watch in binary { _ = await watch.frames(count) }
             // A reader of whole objects makes the cache list again, under the watches.
             if step == 6 {
                 #expect(try await !servers.omitted().isEmpty)
@@ -168,6 +172,20 @@ private struct Servers {
             #expect(isSame && events.contains { $0["type"] == "DELETED" })
             for watch in pair { watch.stop() }
         }
+        let (frames, expected) = await (binary[0].frames(count), binary[1].frames(count))
+        let isSame: Bool = frames == expected
+        #expect(isSame && frames.count == count)
+        for watch in binary { watch.stop() }
+    }
+
+    @Test func `Readers share a value only while one holds it`() async throws {
+        var servers = try await Servers(.secret, seed: 7)
+        try await servers.commit([servers.put(0)])
+        let object: CachedObject = try #require(try await servers.omitted().first)
+        var first: WholeValue? = try await object.wholeValue { [1] }
+        #expect(try await object.wholeValue { [2] } === first)
+        first = nil
+        #expect(try await object.wholeValue { [3] }.bytes == [3])
     }
 
     @Test(arguments: ["object", "peek", "list", "index", "cursor", "watch", "subscription"])

@@ -225,6 +225,22 @@ final class TestStream: HTTPServerStream {
         }
     }
 
+    /// The first `count` events of a protobuf watch, or fewer if the stream ends before.
+    func frames(_ count: Int) async -> [ArraySlice<UInt8>] {
+        @Sendable func split(_ body: Bytes) -> [ArraySlice<UInt8>] {
+            var (frames, rest): ([ArraySlice<UInt8>], ArraySlice<UInt8>) = ([], body[...])
+            while case let size = 4 + rest.prefix(4).reduce(0, { $0 << 8 | Int($1) }),
+                size <= rest.count
+            {
+                frames.append(rest.prefix(size))
+                rest = rest.dropFirst(size)
+            }
+            return frames
+        }
+        await wait { body, ended in ended || split(body).count >= count }
+        return Array(split(state.withLock { $0.body }).prefix(count))
+    }
+
     /// The first `count` watch events, or fewer if the stream ends before.
     func events(_ count: Int) async -> [JSON] {
         await wait { body, ended in ended || body.count { $0 == 0x0a } >= count }

@@ -1,7 +1,7 @@
-import Basics
+package import Basics
 import Documents
 import Kinds
-import Objects
+package import Objects
 
 /// What the cache knows of a large Secret or ConfigMap whose data it leaves in the store.
 /// See docs/internals/object-cache.md.
@@ -15,6 +15,21 @@ final class OmittedData: Sendable {
 
     /// Nil unless the data is mostly long base64.
     let outline: ProtobufOutline?
+
+    private let reader: Locked<Reader> = Locked(Reader())
+
+    private struct Reader: Sendable {
+        weak var value: WholeValue?
+    }
+
+    /// The copy that some reader holds, or else the offered one.
+    fileprivate func shared(offering offer: WholeValue? = nil) -> WholeValue? {
+        reader.withLock { reader in
+            let held: WholeValue? = reader.value ?? offer
+            reader.value = held
+            return held
+        }
+    }
 
     private init(outline: ProtobufOutline?) { self.outline = outline }
 
@@ -49,6 +64,25 @@ final class OmittedData: Sendable {
         var text: Bytes = []
         try? stored.appendMetadata(to: &text, revision: 0)
         return text
+    }
+}
+
+/// The stored value of an object that omits its data.
+package final class WholeValue: Sendable {
+    package let bytes: Bytes
+
+    fileprivate init(_ bytes: Bytes) { self.bytes = bytes }
+}
+
+extension CachedObject {
+    /// Readers share one copy for as long as any holds it, so that thousands of waiting watches do
+    /// not have one each. `read` gets the value from the store.
+    package func wholeValue(_ read: () async throws(APIError) -> Bytes) async throws(APIError)
+        -> WholeValue
+    {
+        if let held: WholeValue = body?.omitted?.shared() { return held }
+        let own = WholeValue(try await read())
+        return body?.omitted?.shared(offering: own) ?? own
     }
 }
 

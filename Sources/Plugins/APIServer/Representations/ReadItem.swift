@@ -8,7 +8,7 @@ struct ReadItem: Sendable {
     enum Source: Sendable {
         case cached(CachedObject)
         /// An object that omits its data, with its whole value from the store.
-        case completed(CachedObject, Bytes)
+        case completed(CachedObject, WholeValue)
         case unverified(Bytes)
         case verified(Bytes)
     }
@@ -74,7 +74,8 @@ struct ReadItem: Sendable {
                 switch source {
                 case .cached(let object): StoredValue(verified: object.keyValue.value)
                 case .unverified(let value): try StoredValue(value)
-                case .verified(let value), .completed(_, let value): StoredValue(verified: value)
+                case .completed(_, let whole): StoredValue(verified: whole.bytes)
+                case .verified(let value): StoredValue(verified: value)
                 }
             guard !stored.isSealed else { throw .sealed }
             return StoredItem(kind: kind, stored: stored, revision: shownRevision)

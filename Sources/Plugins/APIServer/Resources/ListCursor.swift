@@ -62,7 +62,10 @@ struct ListCursor: Sendable {
             : Self.take(&cached, size: { $0.valueBytes }, until: isBoundary).map(ReadItem.init)
         for index in items.indices where needsData {
             guard let object: CachedObject = items[index].objectWithoutData else { continue }
-            let value: Bytes = try await service.value(of: object, listedAt: cachedAt)
+            let value: WholeValue = try await object.wholeValue {
+                [service, cachedAt] () async throws(APIError) in
+                try await service.value(of: object, listedAt: cachedAt)
+            }
             items[index].source = .completed(object, value)
         }
         return try await selection.presented(items, by: representer)

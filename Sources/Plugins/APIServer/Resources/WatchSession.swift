@@ -37,15 +37,18 @@ struct WatchSession {
         }
         guard var item: ReadItem = new ?? old else { return }
         item.shownRevision = event.revision
-        if mustWait { try await waitForLoop() }
         if let object: CachedObject = item.objectWithoutData, representer.showsData {
             do {
-                let value: Bytes = try await service.value(of: object, replacedAt: event.revision)
-                item.source = .verified(value)
+                let value: WholeValue = try await object.wholeValue {
+                    [service] () async throws(APIError) in
+                    try await service.value(of: object, replacedAt: event.revision)
+                }
+                item.source = .completed(object, value)
             } catch {
                 try await end(with: error)
             }
         }
+        if mustWait { try await waitForLoop() }
         try await send(new == nil ? "DELETED" : old == nil ? "ADDED" : "MODIFIED", item)
     }
 
