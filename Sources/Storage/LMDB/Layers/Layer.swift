@@ -12,8 +12,6 @@ import Synchronization
 
     /// LMDB's own two tables, and `Environment.Options.databasesMax`.
     static let tablesMax: Int = 18
-    private static let firstBlockBytes: Int = 16 << 10
-    private static let blockBytesMax: Int = 1 << 20
     /// What a node counts as, whatever height it drew, so that a weight can be reproduced.
     private static let nodeBytes: Int = 32
 
@@ -23,22 +21,23 @@ import Synchronization
     private let view: LayerView
     /// The last node of each level of each table, to which an append links.
     private let tails: UnsafeMutablePointer<LayerNode>
-    /// The nodes before a new one, by level.
-    private let path: UnsafeMutablePointer<LayerNode>
+    /// For each level of each table, the last node up to the key that was last searched for. The
+    /// key right after that one needs no search, as when a record's chunks are deleted.
+    private let paths: UnsafeMutablePointer<LayerNode>
     /// For each table, how much of it the changes have not touched yet; nil before the first.
     private var untouchedBytes: [Int?] = Array(repeating: nil, count: Layer.tablesMax)
-    private var blocks: [UnsafeMutableRawPointer] = unsafe []
-    private var free: UnsafeMutableRawBufferPointer = unsafe .init(start: nil, count: 0)
-    private var blockBytes: Int = Layer.firstBlockBytes
+    /// Each table's nodes lie close together, so that a search stays within the processor's cache.
+    private var nodes: [Arena] = unsafe Array(repeating: Arena(), count: Layer.tablesMax)
+    private var values = unsafe Arena()
     private var random: SeededRandom
     private let writing = ExclusiveUse()
 
     public init() {
         unsafe view = LayerView.allocate()
         let levels: Int = unsafe LayerNode.heightMax
-        unsafe tails = .allocate(capacity: (Self.tablesMax + 1) * levels)
-        unsafe path = tails + Self.tablesMax * levels
-        for table in 0...Self.tablesMax {
+        unsafe tails = .allocate(capacity: 2 * Self.tablesMax * levels)
+        unsafe paths = tails + Self.tablesMax * levels
+        for table in 0..<2 * Self.tablesMax {
             let head = unsafe view.head(Database(identifier: UInt32(table % Self.tablesMax)))
             unsafe (tails + table * levels).initialize(repeating: head, count: levels)
         }
@@ -47,7 +46,8 @@ import Synchronization
     }
 
     deinit {
-        for index in unsafe blocks.indices { unsafe blocks[index].deallocate() }
+        for table in 0..<Self.tablesMax { unsafe nodes[table].deallocate() }
+        unsafe values.deallocate()
         unsafe tails.deallocate()
         unsafe view.deallocate()
     }
@@ -92,7 +92,7 @@ import Synchronization
         let (node, isNew) = unsafe node(for: key, in: database)
         let headerBytes: Int = unsafe MemoryLayout<LayerNode.Version>.size
         let count: Int = valueBytes ?? 0
-        let place = unsafe allocate(headerBytes + count)
+        let place = unsafe values.allocate(headerBytes + count)
         unsafe node.push(at: place, sequence: sequence, valueBytes: valueBytes ?? -1)
         weight += headerBytes + count
         return unsafe (
@@ -121,11 +121,18 @@ import Synchronization
     private func node(
         for key: UnsafeRawBufferPointer, in database: Database
     ) -> (node: LayerNode, isNew: Bool) {
-        let last = unsafe tails + Int(database.identifier) * LayerNode.heightMax
+        let table = Int(database.identifier)
+        let last = unsafe tails + table * LayerNode.heightMax
+        let path = unsafe paths + table * LayerNode.heightMax
         var before = unsafe last
         // A head has the empty key, so this holds in an empty table too.
         if unsafe !sortsBefore(last[0].key, key) {
-            let found = unsafe view.search(key, in: database, path: path).atLeast
+            var found: LayerNode? = unsafe path[0].next()
+            if unsafe !sortsBefore(path[0].key, key)
+                || found.map({ unsafe sortsBefore($0.key, key) }) == true
+            {
+                unsafe found = view.search(key, in: database, path: path).atLeast
+            }
             if let found = unsafe found, unsafe !sortsBefore(key, found.key) {
                 return unsafe (found, false)
             }
@@ -134,30 +141,17 @@ import Synchronization
         let height: Int = unsafe min(
             LayerNode.heightMax, 1 + random.next().trailingZeroBitCount / 2)
         let node = unsafe LayerNode.make(
-            at: allocate(LayerNode.bytes(height: height, keyBytes: key.count)), height: height,
-            key: key)
+            at: nodes[table].allocate(LayerNode.bytes(height: height, keyBytes: key.count)),
+            height: height, key: key)
         // From the bottom up, so that a reader who meets the node on a level finds it on all below.
         for level in 0..<height {
             let next = unsafe before[level].next(level)
             unsafe node.link(next, at: level)
             unsafe before[level].link(node, at: level)
+            unsafe before[level] = node
             if unsafe next == nil { unsafe last[level] = node }
         }
         weight += Self.nodeBytes + key.count
         return unsafe (node, true)
-    }
-
-    private func allocate(_ bytes: Int) -> UnsafeMutableRawPointer {
-        let count: Int = (bytes + 7) & ~7
-        if let start = unsafe free.baseAddress, unsafe count <= free.count {
-            unsafe free = .init(start: start + count, count: free.count - count)
-            return unsafe start
-        }
-        let size: Int = max(count, blockBytes)
-        let block = UnsafeMutableRawPointer.allocate(byteCount: size, alignment: 8)
-        unsafe blocks.append(block)
-        unsafe free = .init(start: block + count, count: size - count)
-        blockBytes = min(2 * blockBytes, Self.blockBytesMax)
-        return unsafe block
     }
 }
