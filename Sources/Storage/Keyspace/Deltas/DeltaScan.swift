@@ -66,11 +66,13 @@ struct DeltaScan: Sendable {
     private func addDeltas(
         against position: RecordPosition, _ view: StateView, to batch: inout PackingScan.Batch
     ) throws(KeyspaceError) -> Int {
-        guard position != .none, let base: Record = try view.asStored(at: position)?.record,
-            !base.header.isDelta
+        guard position != .none, let first: RecordHeader = try view.header(at: position),
+            !first.isDelta
         else { return 0 }
-        let bits: Int = min(base.header.version.trailingZeroBitCount, RecordDelta.depthMax)
-        var later: (position: RecordPosition, header: RecordHeader) = (position, base.header)
+        let bits: Int = min(first.version.trailingZeroBitCount, RecordDelta.depthMax)
+        var later: (position: RecordPosition, header: RecordHeader) = (position, first)
+        // A compaction has often removed the earlier versions, so the base is read only for one.
+        var base: Record?
         var bytes: Int = 0
         for distance in stride(from: 1, through: (1 << bits) / 2, by: 1) {
             let previous: RecordPosition = later.header.previous
@@ -86,9 +88,12 @@ struct DeltaScan: Sendable {
                 let (old, hash) = try view.asStored(at: previous)
             else { continue }
             bytes += old.value.count
-            if let made = replacement(of: old, hash: hash, base) { batch.deltas.append(made) }
+            if base == nil { base = try view.asStored(at: position)?.record }
+            if let base, let made = replacement(of: old, hash: hash, base) {
+                batch.deltas.append(made)
+            }
         }
-        return max(bytes, base.value.count)
+        return max(bytes, base?.value.count ?? RecordHeader.chunkBytesMax)
     }
 
     /// Nil unless the delta is small enough, and gives the value back.
