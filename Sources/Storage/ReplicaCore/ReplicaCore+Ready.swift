@@ -112,10 +112,11 @@ extension ReplicaCore {
             snapshots.omittedBytes += UInt64(command.omittedBytes)
             commits.tailBytes += entry.payload.count
             claim(entry)
+            let sources: [DeltaSource]? = waiting.sources(entry.index, entry.term)
             batch.append(
                 AppliedEntry(
                     index: entry.index, term: entry.term, command: command,
-                    isAwaited: waiting.isAwaited(entry.index, entry.term)))
+                    isAwaited: sources != nil, sources: sources ?? []))
         }
         let termBefore: UInt64 = keyspace.appliedTerm
         let last: Entry = entries[entries.count - 1]

@@ -30,14 +30,17 @@ import Testing
         var (count, failed) = (0, 0)
         for _ in 0..<40 {
             let commands = try (0...random.below(3)).map { _ in try edit(plain.keyspace, &random) }
-            let shortened = commands.map { short.keyspace.shortened($0, valueBytesMin: 1) ?? $0 }
-            for (command, sent) in zip(commands, shortened) {
+            let shortened = commands.map { short.keyspace.shortened($0, valueBytesMin: 1) }
+            for (command, made) in zip(commands, shortened) {
+                let sent = made?.command ?? command
+                // Only the member that has made the deltas has their sources.
+                let sources = seed % 4 < 2 ? made?.sources ?? [] : []
                 let payload = CommandOrigin(member: 1, number: 2, term: 3).added(to: sent.encode())
                 #expect(try Command(decoding: payload) == sent)
                 #expect(Command.omittedBytes(of: payload) == sent.omittedBytes)
                 let before = plain.keyspace.revision
-                let results = [try plain.apply(command), try short.apply(sent)].map { "\($0)" }
-                #expect(results[0] == results[1])
+                let results = [try plain.apply(command), try short.apply(sent, sources: sources)]
+                #expect("\(results[0])" == "\(results[1])")
                 guard sent != command else { continue }
                 count += 1
                 if plain.keyspace.revision == before { failed += 1 }
@@ -78,7 +81,7 @@ import Testing
     @Test func `Only a similar value under the right guard becomes a delta`() throws {
         let fixture = try holding(base)
         func bytes(_ command: Command) -> Int? {
-            fixture.keyspace.shortened(command, valueBytesMin: 256)?.encode().count
+            fixture.keyspace.shortened(command, valueBytesMin: 256)?.command.encode().count
         }
         let similar = base + [1]
         #expect((2000 / 32..<120).contains(try #require(bytes(update("a", from: 2, to: similar)))))
@@ -93,8 +96,11 @@ import Testing
         let (right, wrong) = (try holding(base), try holding([7] + base.dropFirst()))
         let sent = wrong.keyspace.shortened(
             update("a", from: 2, to: [7] + base.dropFirst() + [1]), valueBytesMin: 1)
-        let result = try right.apply(try #require(sent))
-        #expect("\(result)" == "\(CommandResult.transaction(.failure(.otherBase)))")
+        let (command, sources) = try #require(sent)
+        // The sources remain if a snapshot has repaired the member that made the delta.
+        for result in [try right.apply(command), try right.apply(command, sources: sources)] {
+            #expect("\(result)" == "\(CommandResult.transaction(.failure(.otherBase)))")
+        }
         #expect(right.keyspace.revision == 2 && right.keyspace.damage == nil)
     }
 
@@ -102,7 +108,9 @@ import Testing
         let fixture = try holding(base)
         defer { withExtendedLifetime(fixture) {} }
         let sent = fixture.keyspace.shortened(update("a", from: 2, to: base), valueBytesMin: 1)
-        guard case .deltas(let deltas, let inner)? = sent else { throw StoreError.otherBase }
+        guard case .deltas(let deltas, let inner)? = sent?.command else {
+            throw StoreError.otherBase
+        }
         let unguarded = Command.transaction(TransactionRequest(success: [.put("a", "")]))
         let wrong: [Command] = [
             .deltas(deltas, unguarded), .deltas(deltas + deltas, inner), .deltas([], inner),

@@ -30,8 +30,9 @@ final class Fixture {
     }
 
     @discardableResult
-    func apply(_ command: Command) throws -> CommandResult {
-        let entry = AppliedEntry(index: keyspace.appliedIndex + 1, term: 1, command: command)
+    func apply(_ command: Command, sources: [DeltaSource] = []) throws -> CommandResult {
+        let entry = AppliedEntry(
+            index: keyspace.appliedIndex + 1, term: 1, command: command, sources: sources)
         return try keyspace.apply([entry])[0]
     }
 

@@ -16,6 +16,8 @@ import LMDB
     var pulse: Pulse?
     /// The base of the last delta, which its put's event has as the previous value.
     var lastBase: (position: RecordPosition, value: Bytes)?
+    /// Those of the entry that is applied.
+    private(set) var sources: [DeltaSource] = []
     /// Keys that a deletion of many holds at a time.
     var keysPerPage: Int = .max
     var auth: AuthSnapshot
@@ -54,7 +56,7 @@ import LMDB
         try relieve()
         stored.state.appliedIndex = entry.index
         stored.state.appliedTerm = entry.term
-        isAwaited = entry.isAwaited
+        (isAwaited, sources) = (entry.isAwaited, entry.sources)
         return try apply(entry.command)
     }
 

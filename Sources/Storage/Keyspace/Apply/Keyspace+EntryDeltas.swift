@@ -3,24 +3,30 @@ import Basics
 extension Keyspace {
     /// The command with deltas in place of the values that are similar to those they replace. Nil
     /// if there are none, as when this replica has another revision of their keys.
-    public func shortened(_ command: Command, valueBytesMin: Int) -> Command? {
+    public func shortened(
+        _ command: Command, valueBytesMin: Int
+    ) -> (command: Command, sources: [DeltaSource])? {
         let puts: [GuardedPut] = command.guardedPuts.filter { $0.value.count >= valueBytesMin }
         guard !puts.isEmpty else { return nil }
+        var (deltas, sources): ([ValueDelta], [DeltaSource]) = ([], [])
         // Damage is noted by the read, and the whole values do as well.
-        let found: [ValueDelta]? = try? readers.read { view throws(KeyspaceError) in
-            var deltas: [ValueDelta] = []
+        try? readers.read { view throws(KeyspaceError) in
             for put in puts {
                 guard let entry: IndexEntry = try view.indexed(put.key),
                     entry.revision == put.baseRevision || Mutant.isOn(.deltaFromOtherRevision),
                     entry.valueBytes > 0, entry.valueBytes / 4 <= put.value.count,
-                    let delta = ValueDelta(put, from: try view.value(of: entry))
+                    case let base = try view.value(of: entry),
+                    let delta = ValueDelta(put, from: base)
                 else { continue }
+                let hash: UInt64 = try view.hash(of: entry)
                 deltas.append(delta)
+                sources.append(
+                    DeltaSource(
+                        position: put.position, baseHash: hash, base: base, value: put.value))
             }
-            return deltas
         }
-        guard let deltas = found, !deltas.isEmpty else { return nil }
-        return .deltas(deltas, command.replacing(deltas.map { ($0.position, []) }))
+        guard !deltas.isEmpty else { return nil }
+        return (.deltas(deltas, command.replacing(deltas.map { ($0.position, []) })), sources)
     }
 }
 
@@ -39,7 +45,11 @@ extension Applier {
                 return try apply(command.replacing([]))
             }
             let value: Bytes?
-            if values.isEmpty, events.loadsPrevious {
+            if let source: DeltaSource = sources.dropFirst(values.count).first,
+                source.position == put.position, source.baseHash == entry.recordHash
+            {
+                (value, lastBase) = (source.value, (entry.position, source.base))
+            } else if values.isEmpty, events.loadsPrevious {
                 let base: Bytes = try view.value(of: entry)
                 (value, lastBase) = (delta.applied(to: base), (entry.position, base))
             } else {

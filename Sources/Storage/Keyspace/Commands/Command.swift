@@ -102,8 +102,14 @@ public struct AppliedEntry: Sendable {
     /// Whether somebody waits for the answer here. If nobody does, what a transaction reads is left
     /// out of it; what the command does, or why it is refused, is the same.
     public var isAwaited: Bool
+    /// Of the command's deltas, in their order, if this member made them. They change no result.
+    public var sources: [DeltaSource]
 
-    public init(index: UInt64, term: UInt64, command: Command, isAwaited: Bool = true) {
+    public init(
+        index: UInt64, term: UInt64, command: Command, isAwaited: Bool = true,
+        sources: [DeltaSource] = []
+    ) {
+        self.sources = sources
         self.index = index
         self.term = term
         self.command = command

@@ -65,6 +65,16 @@ public struct ValueDelta: Sendable, Hashable {
     }
 }
 
+/// What a delta was made from. The member that made it need not build its value again.
+public struct DeltaSource: Sendable {
+    /// As in the delta.
+    let position: Int
+    /// Identifies the base, even if another member's snapshot has replaced the keyspace since.
+    let baseHash: UInt64
+    let base: Bytes
+    let value: Bytes
+}
+
 /// A put that takes effect only while its key has a certain mod revision.
 public struct GuardedPut: Sendable {
     public let position: Int
@@ -73,13 +83,28 @@ public struct GuardedPut: Sendable {
     public let value: Bytes
 }
 
+/// The revision that the last guard of each key names. One guard, which is usual, takes no hashing.
+private struct GuardedRevisions {
+    private var lastKey: Bytes = []
+    private var lastRevision: Int64 = 0
+    private var earlier: [Bytes: Int64] = [:]
+
+    mutating func add(_ key: Bytes, _ revision: Int64) {
+        if !lastKey.isEmpty { earlier[lastKey] = lastRevision }
+        (lastKey, lastRevision) = (key, revision)
+    }
+
+    /// 0 for a key without a guard.
+    subscript(key: Bytes) -> Int64 { key == lastKey ? lastRevision : earlier[key] ?? 0 }
+}
+
 extension Command {
     /// In the order of their positions.
     public var guardedPuts: [GuardedPut] {
-        var bases: [Bytes: Int64] = [:]
+        var bases = GuardedRevisions()
         var puts: [GuardedPut] = []
         func add(_ position: Int, _ key: Bytes, _ value: Bytes) {
-            guard !bases.isEmpty, let base: Int64 = bases[key], base > 0 else { return }
+            guard case let base = bases[key], base > 0 else { return }
             puts.append(GuardedPut(position: position, key: key, baseRevision: base, value: value))
         }
         switch unstamped {
@@ -87,14 +112,14 @@ extension Command {
             for compare in request.compares
             where compare.relation == .equal && compare.range.end == .single {
                 if case .modRevision(let base) = compare.target {
-                    bases[compare.range.start] = base
+                    bases.add(compare.range.start, base)
                 }
             }
             for case (let position, .put(let put)) in request.success.enumerated() {
                 add(position, put.key, put.value)
             }
         case .commit(let request):
-            for case .modRevision(let key, let base) in request.guards { bases[key] = base }
+            for case .modRevision(let key, let base) in request.guards { bases.add(key, base) }
             for case (let position, .put(let key, let value, _)) in request.mutations.enumerated() {
                 add(position, key, value)
             }

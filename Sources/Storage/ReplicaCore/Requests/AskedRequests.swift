@@ -20,6 +20,8 @@ public struct AskedRequests {
     private var nextNumber: UInt64
     private var asked: [UInt64: Asked] = [:]
 
+    var count: Int { asked.count }
+
     /// - Parameter start: When this process began. Numbers rise from there, because the leader may
     ///   have questions of an earlier process of this replica still before it, and answers them
     ///   to this one: those numbers must not be ours.

@@ -48,6 +48,8 @@ public struct PendingWrite: Sendable {
     public var payload: Bytes
     /// What the payload encodes, until the core has looked for deltas in it.
     public var command: Command?
+    /// Of the payload's deltas.
+    var sources: [DeltaSource] = []
     public var deadline: MonotonicTime
     private let completion: @Sendable (Result<CommandResult, StoreError>) -> Void
     private let metrics: ReplicaMetrics?

@@ -19,6 +19,7 @@ struct WaitingWrites {
     private var proposed: [Slot: PendingWrite] = [:]
 
     var isEmpty: Bool { held.isEmpty && proposed.isEmpty }
+    var count: Int { held.count + proposed.count }
 
     mutating func hold(_ writes: [PendingWrite]) {
         held += writes
@@ -34,9 +35,9 @@ struct WaitingWrites {
         old?.done(.failure(.leaderChanged))
     }
 
-    /// Whether somebody is to be answered when an entry is applied.
-    func isAwaited(_ index: UInt64, _ term: UInt64) -> Bool {
-        proposed[Slot(term: term, index: index)] != nil
+    /// The sources of an entry's deltas; nil if nobody is to be answered when it is applied.
+    func sources(_ index: UInt64, _ term: UInt64) -> [DeltaSource]? {
+        proposed.isEmpty ? nil : proposed[Slot(term: term, index: index)]?.sources
     }
 
     mutating func applied(_ index: UInt64, _ term: UInt64, _ result: CommandResult) {
