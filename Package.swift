@@ -127,6 +127,9 @@ let cModules: [Target] = [
     .target(name: "CRE2", path: "Sources/Support/CRE2", linkerSettings: [.linkedLibrary("re2")]),
     .target(
         name: "CRing", path: "Sources/Support/CRing", linkerSettings: [.linkedLibrary("uring")]),
+    .target(
+        name: "CBatchIO", path: "Sources/Support/CBatchIO",
+        linkerSettings: [.linkedLibrary("uring")]),
     // Needs the headers of `libtomlplusplus-dev`.
     .target(name: "CTOML", path: "Sources/Support/CTOML"),
     .target(
@@ -319,7 +322,7 @@ let modules: [Target] = [
     // The cluster's DNS server.
     module(
         "Plugins/Network/ClusterDNS",
-        "CLDNS NetworkBudget NetworkFaults PluginParameters Logging NIOCore NIOPosix"),
+        "CBatchIO CLDNS NetworkBudget NetworkFaults PluginParameters Logging NIOCore NIOPosix"),
     // Compiles Ingresses and Gateways into routes and statuses; pure.
     module(
         "Plugins/Network/IngressRoutes",
@@ -328,7 +331,7 @@ let modules: [Target] = [
     // The HTTP proxy, and the loops that keep its routes current.
     module(
         "Plugins/Network/Ingress",
-        "Disks IngressRoutes DequeModule Logging NIOCore NIOHTTP1 NIOPosix NIOSSL NIOTLS"),
+        "CBatchIO Disks IngressRoutes DequeModule Logging NIOCore NIOHTTP1 NIOPosix NIOSSL NIOTLS"),
     // Serves the pages in `dashboard/`.
     module("Plugins/Dashboard", "Backup Pipeline PortRoutes SignIn Crypto NIOPosix"),
     // Accounting for a node's resources.
@@ -490,7 +493,7 @@ let unitTests: [Target] = [
     tests("Bolt", "Bolt"),
     tests("CEL", "CEL"),
     tests("CLI", "CLI TestSupport ArgumentParser Logging"),
-    tests("ClusterDNS", "ClusterDNS"),
+    tests("ClusterDNS", "ClusterDNS NIOCore NIOPosix Logging"),
     tests("ClusterSettings", "ClusterSettings"),
     tests("ClusterSimulator", "ClusterSimulator", in: "Fuzz"),
     tests("Configuration", "Configuration"),
