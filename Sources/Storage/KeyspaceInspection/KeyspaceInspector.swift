@@ -48,6 +48,8 @@ public final class KeyspaceInspector {
             lease = entry.lease
             valueBytes = Int(entry.valueBytes)
         }
+
+        var position: RecordPosition { RecordPosition(revision: revision, sub: sub) }
     }
 
     private static let holdMilliseconds: UInt64 = 100
@@ -55,8 +57,11 @@ public final class KeyspaceInspector {
     private static let changesPerRead = 8192
     /// Changes between looks at the clock.
     private static let changesPerLook = 64
+    private static let keysPerRead: Int = 256
 
     private let source: ReplicaState
+    /// How many changes the walks have read so far.
+    package private(set) var changesWalked: Int = 0
 
     /// - Parameter replica: the directory whose keyspace it is, if there is one. What that replica
     ///   has applied since its last commit is then read from its log.
@@ -66,6 +71,10 @@ public final class KeyspaceInspector {
         }
         source = try ReplicaState(directory: directory, replica: replica.map(ReplicaDirectory.init))
     }
+
+    /// Promises that only these revisions will be read. If the file has them, that saves replaying
+    /// the replica's log, and the newest state is then the file's.
+    public func restrict(to revisions: ClosedRange<Int64>) { source.neededRevisions = revisions }
 
     /// The entries that the replica has applied, but that neither its file nor its log gives.
     public func missingEntries() throws(KeyspaceError) -> ClosedRange<UInt64>? {
@@ -146,9 +155,7 @@ public final class KeyspaceInspector {
         _ view: StateView, of key: Bytes, after last: Change?, _ take: (Change) -> Bool
     ) throws(KeyspaceError) -> Bool {
         var position = RecordPosition.none
-        if let last, last.key == key {
-            position = RecordPosition(revision: last.revision, sub: last.sub)
-        }
+        if let last, last.key == key { position = last.position }
         while let changes = try view.changes(of: key, behind: position) {
             for change in changes { guard take(Change(key, change)) else { return false } }
             position = changes.last?.position ?? position
@@ -161,24 +168,73 @@ public final class KeyspaceInspector {
         after last: Change? = nil, _ visit: (Change) -> Void
     ) throws(KeyspaceError) {
         try walk(.all, after: last, visit) { view, last, take throws(KeyspaceError) in
-            let start = last.map { RecordPosition(revision: $0.revision, sub: $0.sub).next }
-            var records = unsafe try RecordCursor(view, from: RecordKey(start ?? .none))
-            while let found = unsafe try records.next() {
-                guard let key = unsafe RecordKey(found.key), key.chunk == 0 else { continue }
-                let record = unsafe try found.withPlain { chunk throws(KeyspaceError) in
-                    unsafe try view.decode(chunk, key, withValue: false)
-                }
-                let change = IndexEntry(record.position, record.header, hash: 0)
-                guard take(Change(record.key, change)) else { return }
+            try Self.records(view, from: last?.position.next ?? .none, take)
+        }
+    }
+
+    private static func records(
+        _ view: StateView, from start: RecordPosition, _ take: (Change) -> Bool
+    ) throws(KeyspaceError) {
+        var records = unsafe try RecordCursor(view, from: RecordKey(start))
+        while let found = unsafe try records.next() {
+            guard let key = unsafe RecordKey(found.key), key.chunk == 0 else { continue }
+            let record = unsafe try found.withPlain { chunk throws(KeyspaceError) in
+                unsafe try view.decode(chunk, key, withValue: false)
+            }
+            let change = IndexEntry(record.position, record.header, hash: 0)
+            guard take(Change(record.key, change)) else { return }
+        }
+    }
+
+    /// The part of `changes` that tells two revisions apart. For each key that has changed between
+    /// them, that is the put which held at `from`, if any, and its last change up to `to`.
+    ///
+    /// It reads nothing of other keys or revisions. Returns nil if more than `changesMax` changes
+    /// lie between the revisions, or if a compaction has reached beyond `from`.
+    public func changes(
+        from: Int64, to: Int64, changesMax: Int
+    ) throws(KeyspaceError) -> [Change]? {
+        guard from < to else { return [] }
+        var latest: [Bytes: Change] = [:]
+        var count: Int = 0
+        try walk(.all, after: nil, { latest[$0.key] = $0 }) {
+            view, last, take throws(KeyspaceError) in
+            let start = last?.position.next ?? RecordPosition(revision: from + 1, sub: 0)
+            try Self.records(view, from: start) { change in
+                guard change.revision <= to else { return false }
+                count += 1
+                return count <= changesMax && take(change)
             }
         }
+        guard count <= changesMax else { return nil }
+        var named: [(name: Bytes, last: Change)] = []
+        for (key, last) in latest {
+            named.append((try unsafe KeyName.with(key) { raw in unsafe Bytes(raw) }, last))
+        }
+        named.sort { isOrderedBefore($0.name, $1.name) }
+        var found: [Change] = []
+        for start in stride(from: 0, through: named.count, by: Self.keysPerRead) {
+            let isRetained: Bool = try read { view throws(KeyspaceError) in
+                guard from >= max(view.state.compactRevision, view.stored.compactEnd) else {
+                    return false
+                }
+                for (_, last) in named[start...].prefix(Self.keysPerRead) {
+                    if let first: IndexEntry = try view.state(of: last.key, at: from) {
+                        found.append(Change(last.key, first))
+                    }
+                    found.append(last)
+                }
+                return true
+            }
+            guard isRetained else { return nil }
+        }
+        return found
     }
 
     /// A change with its value; nil if a compaction has removed it since it was listed.
     public func whole(_ change: Change) throws(KeyspaceError) -> SnapshotHistory.Change? {
-        let position = RecordPosition(revision: change.revision, sub: change.sub)
         let record: Record? = try read { view throws(KeyspaceError) in
-            try view.record(at: position, withValue: true)
+            try view.record(at: change.position, withValue: true)
         }
         return record.map {
             SnapshotHistory.Change(
@@ -278,6 +334,7 @@ public final class KeyspaceInspector {
                     return !isOver
                 }
             }
+            changesWalked += found.count
             // Names of long keys lead to neighbours as well.
             for change in found where range.contains(change.key) { visit(change) }
             if !isOver { return }

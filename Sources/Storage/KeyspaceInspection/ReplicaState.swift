@@ -22,6 +22,8 @@ final class ReplicaState {
     private var reached: UInt64?
     /// Entries that the replica had applied, and that the log does not lead to.
     private(set) var missing: ClosedRange<UInt64>?
+    /// The log is not read while the file alone has these revisions.
+    var neededRevisions: ClosedRange<Int64>?
 
     init(directory: String, replica: ReplicaDirectory?) throws(KeyspaceError) {
         try Keyspace.checkFileInUse(in: directory)
@@ -90,6 +92,11 @@ final class ReplicaState {
         tail = nil
         missing = nil
         guard let replica, reached.map({ $0 > file.state.appliedIndex }) ?? true else { return nil }
+        if let needed = neededRevisions, file.state.compactRevision <= needed.lowerBound,
+            needed.upperBound <= file.state.revision
+        {
+            return nil
+        }
         let entries = try UncommittedTail(over: file, of: environment)
         let note: AppliedNote? = try AppliedNote.read(directory: replica.keyspace)
         do {

@@ -157,6 +157,14 @@ import WriteAheadLog
             #expect(try inspector.summary().keys == count)
             #expect(try inspector.snapshot(clusterID: 7).header.index == UInt64(count))
         }
+        // The file has only the first revision, so the log is replayed for any later one.
+        for (last, count) in [(Int64(1), 0), (2, 3)] {
+            let inspector = try KeyspaceInspector(
+                directory: replica + "/keyspace", replica: replica)
+            inspector.restrict(to: 1...last)
+            #expect(try inspector.summary().keys == count)
+            #expect(try inspector.missingEntries() == nil)
+        }
         #expect(try keys(CoreFixture(in: scratch)) == [[1], [2], [3]])
     }
 

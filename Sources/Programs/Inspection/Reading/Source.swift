@@ -22,6 +22,8 @@ final class Source {
     private let goal: Int64
     /// Damage was met, and only what is intact is shown.
     private(set) var isDamaged = false
+    /// Set before the first read if no other revisions will be read.
+    var neededRevisions: ClosedRange<Int64>?
     private var opened: KeyspaceInspector?
     private var isSalvaged: Bool = false
 
@@ -141,6 +143,15 @@ final class Source {
                 visit(change)
             }
         }
+    }
+
+    /// At least the changes by which the keys differ between two revisions, in the same order.
+    /// Where they are too many to sort in memory, all changes are streamed instead.
+    func changes(from: Int64, to: Int64, _ visit: (Change) -> Void) throws {
+        guard try rescued() == nil,
+            let few = try read({ try $0.changes(from: from, to: to, changesMax: 200_000) })
+        else { return try changes(.all, visit) }
+        few.forEach(visit)
     }
 
     /// All retained changes, by revision.
@@ -268,6 +279,7 @@ final class Source {
 
     private func inspectReplica() throws -> KeyspaceInspector {
         let inspector: KeyspaceInspector = try place.inspector()
+        neededRevisions.map(inspector.restrict)
         var missing: ClosedRange<UInt64>? = try inspector.missingEntries()
         if place.owner == nil {
             missing = place.entries(after: try inspector.summary().state.appliedIndex)

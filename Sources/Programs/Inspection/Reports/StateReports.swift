@@ -70,6 +70,7 @@ struct DiffReport {
     }
 
     func write(to output: Output) throws {
+        if from <= to { source.neededRevisions = from...to }
         let state = try source.summary().state
         guard from <= to, to <= state.revision, from >= state.compactRevision else {
             throw DumpError(
@@ -101,7 +102,7 @@ struct DiffReport {
                     "after": after.map { .integer($0.revision) } ?? .null,
                 ])
         }
-        try source.changes(.all) { change in
+        try source.changes(from: from, to: to) { change in
             if current?.key != change.key {
                 finish()
                 current = Key(key: change.key)
