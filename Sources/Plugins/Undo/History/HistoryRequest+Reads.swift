@@ -84,19 +84,19 @@ extension HistoryRequest {
             var change = ObjectChange(subject: name)
             change.before = try await past.object(name, at: from)
             change.after = try await past.object(name, at: to)
-            let isSame: Bool = change.before?.uid == change.after?.uid
-            if isSame, change.fields.allSatisfy(Self.isHeartbeat) { continue }
             if writes[key] == nil, change.nature == .heartbeat { continue }
-            guard items.count < limit, !budget.isSpent else {
-                notes.append(.string("only the first \(items.count) objects are shown"))
-                break
-            }
             if let write: ClientWrite = writes[key], write.start > from {
                 (change.time, change.author) = (write.time, write.author)
             }
             try await values.conceal(&change, from: from, to: to)
-            hidesValues = hidesValues || change.hidesValues
             let item: JSON = change.json(showsSecrets: showsSecrets)
+            let isSame: Bool = change.before?.uid == change.after?.uid
+            if isSame, (item["fields"]?.elements ?? []).allSatisfy(Self.isHeartbeat) { continue }
+            guard items.count < limit, !budget.isSpent else {
+                notes.append(.string("only the first \(items.count) objects are shown"))
+                break
+            }
+            hidesValues = hidesValues || change.hidesValues
             budget.charge(item)
             items.append(item)
             noteListed(name)
@@ -167,7 +167,8 @@ extension HistoryRequest {
         touched?.add(isOwnNamespace ? "get" : "list", name)
     }
 
-    private static func isHeartbeat(_ field: FieldChange) -> Bool {
-        field.path == "spec.renewTime" || field.path.hasSuffix(".lastHeartbeatTime")
+    private static func isHeartbeat(_ field: JSON) -> Bool {
+        let path: String = field["path"]?.stringValue ?? ""
+        return path == "spec.renewTime" || path.hasSuffix(".lastHeartbeatTime")
     }
 }

@@ -15,7 +15,9 @@ struct OutputFlag: ParsableArguments {
         switch output {
         case .json: say(result.description)
         case .yaml: say(String(decoding: YAML.bytes(result).dropLast(), as: UTF8.self))
-        case .text: for line in text() { say(line) }
+        case .text:
+            let lines: [String] = text()
+            if !lines.isEmpty { say(lines.joined(separator: "\n")) }
         }
     }
 

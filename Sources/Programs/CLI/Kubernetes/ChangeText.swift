@@ -17,6 +17,10 @@ struct ChangeOutputOptions: ParsableArguments {
 enum ChangeText {
     /// Other users' text must not control the terminal.
     static func printable(_ text: String) -> String {
+        // The control characters beyond ASCII begin with the byte 0xc2.
+        guard text.utf8.contains(where: { $0 < 0x20 || $0 == 0x7f || $0 == 0xc2 }) else {
+            return text
+        }
         var out: String = ""
         for scalar in text.unicodeScalars {
             let isControl: Bool = scalar.properties.generalCategory == .control && scalar != "\t"
@@ -95,14 +99,13 @@ enum ChangeText {
 
     private static func lines(_ value: JSON?, isEncoded: Bool) -> [String] {
         guard let value else { return [] }
-        var bytes = Bytes(YAML.bytes(value).dropLast())
-        if let string: String = value.stringValue, !string.isEmpty {
-            bytes = Bytes(string.utf8)
-            if isEncoded, case .success(let plain) = Base64.decode(string),
-                String(validating: plain, as: UTF8.self) != nil
-            {
-                bytes = plain
-            }
+        var bytes = Bytes((value.stringValue ?? "").utf8)
+        if bytes.isEmpty {
+            bytes = Bytes(YAML.bytes(value).dropLast())
+        } else if isEncoded, case .success(let plain) = Base64.decode(value.stringValue ?? ""),
+            String(validating: plain, as: UTF8.self) != nil
+        {
+            bytes = plain
         }
         return bytes.split(separator: 0x0a, omittingEmptySubsequences: false).map {
             printable(String(decoding: $0, as: UTF8.self))
@@ -110,29 +113,19 @@ enum ChangeText {
     }
 
     private static func lineDiff(_ before: [String], _ after: [String]) -> [String] {
-        var (removed, added): (Set<Int>, Set<Int>) = (Set(before.indices), Set(after.indices))
-        // The comparison takes quadratic memory.
-        if before.count + after.count <= 5000 {
-            (removed, added) = ([], [])
-            for step in after.difference(from: before) {
-                switch step {
-                case .remove(let offset, _, _): removed.insert(offset)
-                case .insert(let offset, _, _): added.insert(offset)
-                }
-            }
-        }
+        let edits = LineEdits(from: before, to: after)
         var out: [String] = []
         var (old, new): (Int, Int) = (0, 0)
         while old < before.count || new < after.count {
-            if removed.contains(old) {
+            if edits.removes(old) {
                 out.append(marked("-", "  " + before[old]))
                 old += 1
-            } else if added.contains(new) {
+            } else if edits.adds(new) {
                 out.append(marked("+", "  " + after[new]))
                 new += 1
             } else {
                 let isNear: Bool = (-3...3).contains { (distance: Int) in
-                    removed.contains(old + distance) || added.contains(new + distance)
+                    edits.removes(old + distance) || edits.adds(new + distance)
                 }
                 let line: String = "      " + (isNear ? after[new] : "...")
                 if isNear || out.last != line { out.append(line) }

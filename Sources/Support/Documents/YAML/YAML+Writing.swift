@@ -64,25 +64,31 @@ extension YAML {
         }
     }
 
+    private static func isLetter(_ byte: UInt8) -> Bool { (0x61...0x7a).contains(byte | 0x20) }
+
     private static func scalar(_ text: String) -> String {
-        let isWord: Bool = text.allSatisfy {
-            $0.isASCII && ($0.isLetter || $0.isNumber || "-./_".contains($0))
+        // The range from `-` to `9` has the digits, `.` and `/`.
+        let isWord: Bool = text.utf8.allSatisfy {
+            isLetter($0) || (0x2d...0x39).contains($0) || $0 == UInt8(ascii: "_")
         }
-        if isWord, text.first?.isLetter == true,
+        if isWord, text.utf8.first.map(isLetter) == true,
             (try? YAMLScalar(text: text, tag: nil, isPlain: true).value()) == .string(text)
         {
             return text
         }
-        var out: String = "\""
+        var out: Bytes = [0x22]
+        out.reserveCapacity(text.utf8.count + 2)
         for scalar in text.unicodeScalars {
             switch scalar.value {
-            case 0x22, 0x5c: out += "\\\(scalar)"
-            case 0x0a: out += "\\n"
+            case 0x22, 0x5c: out += [0x5c, UInt8(scalar.value)]
+            case 0x0a: out += "\\n".utf8
+            case 0x20..<0x7f: out.append(UInt8(scalar.value))
             case _ where needsEscape(scalar):
-                out += "\\u\(String(scalar.value + 0x10000, radix: 16).dropFirst())"
-            default: out.unicodeScalars.append(scalar)
+                out += "\\u\(String(scalar.value + 0x10000, radix: 16).dropFirst())".utf8
+            default: out += scalar.utf8
             }
         }
-        return out + "\""
+        out.append(0x22)
+        return String(decoding: out, as: UTF8.self)
     }
 }
