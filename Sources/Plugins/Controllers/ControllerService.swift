@@ -40,6 +40,8 @@ public struct ControllerService: Sendable {
         public var aggregated: AggregatedClient?
         /// Whether the default StorageClass and its provisioner exist.
         public var providesLocalStorage: Bool = false
+        /// Nodes that count as alive without a heartbeat, so that a plan need not simulate one.
+        package var nodesPresumedAlive: Set<String> = []
         /// Those of other plugins, which need the same view and leader.
         public var guests: [any Reconciler] = []
         public var leaseSeconds: Int64 = 3
@@ -82,7 +84,8 @@ public struct ControllerService: Sendable {
         let aggregated = AggregatedObjects()
         var all: [any Reconciler] = Self.reconcilers(
             rootCertificatePEM: configuration.rootCertificatePEM,
-            aggregated: configuration.aggregated == nil ? nil : aggregated)
+            aggregated: configuration.aggregated == nil ? nil : aggregated,
+            nodes: NodeLifecycleController(presumedAlive: configuration.nodesPresumedAlive))
         if let client: AggregatedClient = configuration.aggregated {
             all.append(AggregatedCollector(aggregated, client: client, store: store))
         }
@@ -124,10 +127,14 @@ public struct ControllerService: Sendable {
 
     /// The controllers in the order in which they see changes.
     public static func reconcilers(rootCertificatePEM: String? = nil) -> [any Reconciler] {
-        reconcilers(rootCertificatePEM: rootCertificatePEM, aggregated: nil)
+        reconcilers(
+            rootCertificatePEM: rootCertificatePEM, aggregated: nil,
+            nodes: NodeLifecycleController())
     }
 
-    private static func reconcilers(rootCertificatePEM: String?, aggregated: AggregatedObjects?)
+    private static func reconcilers(
+        rootCertificatePEM: String?, aggregated: AggregatedObjects?, nodes: NodeLifecycleController
+    )
         -> [any Reconciler]
     {
         var all: [any Reconciler] = [
@@ -140,7 +147,7 @@ public struct ControllerService: Sendable {
         all += [
             DeploymentController(), ReplicaSetController(),
             GarbageCollector(aggregated: aggregated),
-            NodeLifecycleController(), TaintEvictionController(), PodCollector(),
+            nodes, TaintEvictionController(), PodCollector(),
             EndpointsController(), EndpointsMirror(), ResourceQuotaController(),
             DefinitionController(), NodeAnnouncer(),
         ]

@@ -45,10 +45,19 @@ public struct Scheduler: Reconciler {
     /// The needs of pending pods, by the hash of their footprint.
     private var knownNeeds: WeakBuckets<PodNeeds> = WeakBuckets()
     private var footprints: FootprintCache = FootprintCache()
+    /// Counted in the first round, so that the nodes keep the order in which the view lists them.
+    private var unseen: [UnseenPods] = []
 
     public init(_ configuration: SchedulerConfiguration = SchedulerConfiguration()) {
         self.configuration = configuration
         extenders = ExtenderCalls(configuration.extenders)
+    }
+
+    /// For a plan, whose view lacks most pods of other namespaces.
+    package func counting(_ pods: [UnseenPods]) -> Scheduler {
+        var copy: Scheduler = self
+        copy.unseen = pods
+        return copy
     }
 
     func measured(by metrics: SchedulerMetrics?) -> Scheduler {
@@ -205,6 +214,7 @@ public struct Scheduler: Reconciler {
         if exchange(&areClassesStale, with: false) {
             cluster.update(DeviceClasses(round.view.all(.deviceClass)))
         }
+        for pods in exchange(&unseen, with: []) { pods.count(in: &cluster) }
         retryFailedWrites(round)
         collectAnswers(&round)
         for (reference, reason) in ignoredTerms {

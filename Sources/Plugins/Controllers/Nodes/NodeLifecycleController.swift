@@ -23,8 +23,10 @@ public struct NodeLifecycleController: Reconciler {
     private var notBefore: [String: MonotonicTime] = [:]
     private var health: ZoneHealth = ZoneHealth()
     private var unready: Set<String> = []
+    /// These count as alive without a heartbeat.
+    private let presumedAlive: Set<String>
 
-    public init() {}
+    public init(presumedAlive: Set<String> = []) { self.presumedAlive = presumedAlive }
 
     public var observedKinds: [ResourceKind]? { [.node, .lease] }
 
@@ -92,7 +94,9 @@ public struct NodeLifecycleController: Reconciler {
         lastSeen[node.name] = seen
         var changed = node
         let deadline = seen.advanced(milliseconds: UInt64(Self.graceSeconds) * 1000)
-        if plan.isDue(deadline, uptime: context.view.uptime) { declareUnknown(&changed, now: now) }
+        if !presumedAlive.contains(node.name), plan.isDue(deadline, uptime: context.view.uptime) {
+            declareUnknown(&changed, now: now)
+        }
         if ClusterMutant.isOn(.clockStepLosesNodes),
             let lease: Object = context.view.object(.lease, Self.leaseNamespace, node.name),
             lease.spec.time("renewTime")?.adding(seconds: Self.graceSeconds) ?? now < now

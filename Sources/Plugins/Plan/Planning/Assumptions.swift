@@ -27,12 +27,12 @@ struct Assumptions {
         self.after = after
         written = (question.changes + question.deletions).compactMap { ObjectName(key: $0.key) }
             .map { ObjectID($0.kind, $0.namespace, $0.name) }
-        changes = TrialViews.decode(question.changes, [.job, .cronJob, .horizontalPodAutoscaler])
-        operated = TrialViews.decode(
+        changes = PlanQuestion.decode(question.changes, [.job, .cronJob, .horizontalPodAutoscaler])
+        operated = PlanQuestion.decode(
             question.changes + question.deletions,
             Kinds.all.filter { $0.custom != nil && $0.group != GatewayAPI.group })
         drivers = Set(
-            TrialViews.decode(question.objects + question.changes, [.csiDriver]).map(\.name)
+            PlanQuestion.decode(question.objects + question.changes, [.csiDriver]).map(\.name)
                 + before.all(.persistentVolume).compactMap {
                     $0.annotation("pv.kubernetes.io/provisioned-by")
                 }
@@ -70,7 +70,7 @@ struct Assumptions {
     }
 
     private var hasPodWebhook: Bool {
-        TrialViews.webhookKinds.flatMap { after.all($0) }
+        TrialReach.webhookKinds.flatMap { after.all($0) }
             .flatMap { AdmissionRegistrationV1.ValidatingWebhookConfiguration($0).webhooks }
             .flatMap(\.rules).contains { rule in
                 rule.apiGroups.contains { $0.isEmpty || $0 == "*" }

@@ -19,6 +19,10 @@ package struct Rehearsal {
         package var scheduler: SchedulerConfiguration = SchedulerConfiguration()
         package var providesLocalStorage: Bool = true
         package var writesMax: Int = 100_000
+        /// If true, every node has an agent that sends heartbeats. The result is the same.
+        package var runsIdleAgents: Bool = false
+        /// Called after each commit of a trial.
+        package var onCommit: () -> Void = {}
         /// Asked now and then; true stops the trial.
         package var isOutOfMemory: () -> Bool = { false }
 
@@ -29,7 +33,7 @@ package struct Rehearsal {
 
     private let question: PlanQuestion
     private let settings: Settings
-    private let deadline: MonotonicTime = .now().advanced(milliseconds: realSecondsMax * 1_000)
+    private let began: MonotonicTime = .now()
 
     package init(_ question: PlanQuestion, _ settings: Settings = Settings()) {
         self.question = question
@@ -38,9 +42,10 @@ package struct Rehearsal {
 
     /// The report, before it is cut down to what the user may read.
     package func run() async throws -> JSON {
-        var reach = Reach(question)
+        var reach = TrialReach(question)
         var result: Trial.Result = try await trial(question, reach)
         if result.leavesReach {
+            if question.isPartial { return requestForWholeCopy }
             reach = .everything
             result = try await trial(question, reach)
         }
@@ -56,8 +61,9 @@ package struct Rehearsal {
             || result.items.contains { !own.contains(Self.place($0)) && mayHaveOtherCause($0) }
         if isInDoubt, !result.isCutShort {
             var plain = PlanQuestion()
-            plain.objects = question.objects
+            (plain.objects, plain.resting) = (question.objects, question.resting)
             let baseline: Trial.Result = try await trial(plain, reach, horizon: result.end)
+            if baseline.leavesReach { return requestForWholeCopy }
             if !baseline.isCutShort { Self.subtract(baseline, from: &result, keeping: own) }
         }
         let notes: [JSON] =
@@ -77,10 +83,20 @@ package struct Rehearsal {
         return report
     }
 
-    private func trial(_ question: PlanQuestion, _ reach: Reach, horizon: WallTime? = nil)
+    private var requestForWholeCopy: JSON {
+        var report: JSON = [:]
+        report[PlanQuestion.needsWholeCopy] = .integer(
+            Int64(clamping: MonotonicTime.now().milliseconds(since: began)))
+        return report
+    }
+
+    private func trial(_ question: PlanQuestion, _ reach: TrialReach, horizon: WallTime? = nil)
         async throws -> Trial.Result
     {
-        try await Trial(question, reach, settings, deadline: deadline).run(
+        let allowed: UInt64 = Self.realSecondsMax * 1_000
+        let deadline: MonotonicTime = began.advanced(
+            milliseconds: allowed - min(allowed, self.question.spentMilliseconds))
+        return try await Trial(question, reach, settings, deadline: deadline).run(
             horizon: horizon ?? settings.start)
     }
 

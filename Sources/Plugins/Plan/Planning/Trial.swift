@@ -1,4 +1,3 @@
-import AgentCore
 import Basics
 import Controllers
 import Diagnosis
@@ -25,7 +24,8 @@ final class Trial {
         var unfinished: String?
         /// Whether that was a limit on work, and not on simulated time.
         var isCutShort: Bool
-        /// Something happened to a pod outside the reach, so the result does not count.
+        /// Something happened to a pod outside the reach, or may have happened to one that the copy
+        /// lacks, so the result does not count.
         var leavesReach: Bool
         var warnings: [JSON]
         var outages: [JSON]
@@ -45,11 +45,14 @@ final class Trial {
     private static let writesPerPause: Int = 1_000
 
     private let question: PlanQuestion
-    private let reach: Reach
+    private let reach: TrialReach
     private let settings: Rehearsal.Settings
     private let deadline: MonotonicTime
     private let sandbox: Sandbox
     private let effects: Effects
+    private let agents: TrialAgents
+    /// The lowest priority of the pods that the copy lacks.
+    private let restingPriority: Int64
     private var outages: Outages = Outages()
     private let admin = WriteOptions(user: .system("plan"), fieldManager: "kubectl")
     private var writes: Int = 0
@@ -59,7 +62,7 @@ final class Trial {
     private var spent: String?
 
     init(
-        _ question: PlanQuestion, _ reach: Reach, _ settings: Rehearsal.Settings,
+        _ question: PlanQuestion, _ reach: TrialReach, _ settings: Rehearsal.Settings,
         deadline: MonotonicTime
     ) throws {
         self.question = question
@@ -70,11 +73,14 @@ final class Trial {
             seed: 1, start: settings.start, serviceRange: settings.serviceRange,
             admission: settings.admission)
         effects = Effects(sandbox, lostNodes: Set(question.lost))
+        agents = TrialAgents(sandbox, runsIdle: settings.runsIdleAgents)
+        restingPriority =
+            question.resting.map { CoreV1.Pod($0.pod).spec.priority ?? 0 }.min() ?? .max
     }
 
     /// Call it once. What is left in the end is judged as at `horizon`, if that is later.
     func run(horizon: WallTime) async throws -> Result {
-        let webhooks: [Bytes] = TrialViews.webhookKinds.map { $0.prefix().start }
+        let webhooks: [Bytes] = TrialReach.webhookKinds.map { $0.prefix().start }
         func isUsed(_ stored: PlanQuestion.Stored) -> Bool {
             !webhooks.contains(where: stored.key.hasPrefix)
         }
@@ -83,7 +89,11 @@ final class Trial {
         let hasChange: Bool =
             !(question.changes + question.deletions).isEmpty
             || !(question.drained + question.lost).isEmpty
-        watchesReach = hasChange && pods.contains { !reach.contains($0.namespace) }
+        watchesReach =
+            hasChange
+            && (!question.resting.isEmpty || pods.contains { !reach.contains($0.namespace) })
+        leavesReach = pods.contains(where: mayPreemptRestingPods)
+        sandbox.timeline.isHalted = leavesReach
         let views = TrialViews(question: question, reach: reach)
         let before = views.before(sandbox, at: settings.start)
         effects.begin(pods)
@@ -93,7 +103,7 @@ final class Trial {
             sandbox.store.onCommit = nil
             sandbox.timeline.clear()
         }
-        start()
+        start(pods)
         await sandbox.run(milliseconds: 100)
         try await sandbox.load(question.changes.filter(isUsed))
         for stored in question.deletions where isUsed(stored) { try await delete(stored.key) }
@@ -133,8 +143,10 @@ final class Trial {
     }
 
     private func record(_ batch: CacheBatch) {
+        settings.onCommit()
         effects.observe(batch)
         outages.observe(batch)
+        agents.observe(batch)
         let before: Int = writes
         writes += batch.events.count { $0.kind != .lease }
         if writes / Self.writesPerPause > before / Self.writesPerPause {
@@ -148,6 +160,9 @@ final class Trial {
             spent = "\(Rehearsal.realSecondsMax) seconds of computing"
         }
         if watchesReach, batch.events.contains(where: reachesFurther) { leavesReach = true }
+        for event in batch.events where event.kind == .pod {
+            if event.new?.object.map(mayPreemptRestingPods) == true { leavesReach = true }
+        }
         if spent != nil || leavesReach { sandbox.timeline.isHalted = true }
     }
 
@@ -156,11 +171,16 @@ final class Trial {
     private func reachesFurther(_ event: CacheEvent) -> Bool {
         guard event.kind == .pod, let old: Object = event.old?.object else { return false }
         let new: Object? = event.new?.object
-        if new?.status["nominatedNodeName"] != nil, old.status["nominatedNodeName"] == nil {
-            return true
-        }
+        if new?.isPreempting == true, !old.isPreempting { return true }
         guard !reach.contains(old.namespace), !old.isBeingDeleted else { return false }
         return new?.isBeingDeleted != false || new?.spec["nodeName"] != old.spec["nodeName"]
+    }
+
+    /// The scheduler cannot choose victims among the pods that the copy lacks.
+    private func mayPreemptRestingPods(_ pod: Object) -> Bool {
+        let spec: CoreV1.PodSpec = CoreV1.Pod(pod).spec
+        return spec.priority ?? 0 > restingPriority && spec.preemptionPolicy != "Never"
+            && pod.isUnschedulable
     }
 
     /// The pods that are `replaced`, that are `unstartable` once they stop, and that a written
@@ -218,35 +238,20 @@ final class Trial {
             "kubectl drain refuses without \(flags): pod/\(pod.name) in \(pod.namespace) \(texts)")
     }
 
-    private func start() {
+    private func start(_ pods: [Object]) {
         var controllers = ControllerService.Configuration()
         controllers.providesLocalStorage = settings.providesLocalStorage
+        controllers.nodesPresumedAlive = agents.begin(pods, lost: Set(question.lost))
         sandbox.addControllers(
             controllers, omitting: ["cronjob-controller", "horizontal-pod-autoscaler"])
-        sandbox.addScheduler(settings.scheduler.withoutExtenders)
-        let lost: Set<String> = Set(question.lost)
-        for (index, node) in sandbox.all(.node).enumerated()
-        where node.isReady && !lost.contains(node.name) {
-            var profile = NodeProfile(of: node, number: index + 1)
-            profile.renewMilliseconds = 45_000
-            profile.behavior = { pod, container in
-                var behavior = ContainerBehavior(ideal: container, of: pod)
-                if !container.isInit { behavior.exit = nil }
-                return behavior
-            }
-            sandbox.addHost(profile).node.inherit(
-                sandbox.pods(onNode: node.name).filter(Self.isSteady))
+        let unseen: [UnseenPods] = question.resting.map {
+            let namespace = Object(
+                kind: .namespace, json: ["metadata": ["labels": $0.namespaceLabels]])
+            return UnseenPods(
+                like: Object(kind: .pod, json: $0.pod), namespaceLabels: namespace.labels,
+                on: $0.nodes)
         }
-    }
-
-    /// A pod that is just starting goes on. One that is stuck stays so.
-    private static func isSteady(_ pod: Object) -> Bool {
-        let statuses: [JSON] = ["initContainerStatuses", "containerStatuses"].flatMap {
-            pod.status[$0]?.elements ?? []
-        }
-        return pod.status["phase"] != "Pending"
-            || statuses.compactMap { $0.path("state", "waiting", "reason") }
-                .contains { $0 != "ContainerCreating" && $0 != "PodInitializing" }
+        sandbox.addScheduler(settings.scheduler.withoutExtenders, beside: unseen)
     }
 
     private static func isDrained(_ pod: Object) -> Bool {
@@ -266,5 +271,18 @@ final class Trial {
         }
         guard !refused.isEmpty else { return }
         sandbox.timeline.after(5_000) { [unowned self, refused] in await evict(refused) }
+    }
+}
+
+extension Object {
+    fileprivate var isUnschedulable: Bool {
+        CoreV1.Pod(self).status.conditions.contains {
+            $0.type == "PodScheduled" && $0.reason == "Unschedulable"
+        }
+    }
+
+    /// A pod is also nominated while it waits for its volumes or devices.
+    fileprivate var isPreempting: Bool {
+        !CoreV1.Pod(self).status.nominatedNodeName.isEmpty && isUnschedulable
     }
 }

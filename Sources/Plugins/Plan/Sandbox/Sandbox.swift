@@ -112,10 +112,15 @@ package final class Sandbox {
     }
 
     @discardableResult
-    package func addScheduler(_ settings: SchedulerConfiguration = SchedulerConfiguration())
+    package func addScheduler(
+        _ settings: SchedulerConfiguration = SchedulerConfiguration(),
+        beside unseen: [UnseenPods] = []
+    )
         -> PluginProcess
     {
-        addPlugin(SchedulerService(store: link).hostConfiguration) { [Scheduler(settings)] }
+        addPlugin(SchedulerService(store: link).hostConfiguration) {
+            [Scheduler(settings).counting(unseen)]
+        }
     }
 
     /// Starts a node's agent, and its network process if the profile awaits policies.

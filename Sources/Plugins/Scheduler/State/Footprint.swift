@@ -6,7 +6,8 @@ import Views
 
 /// How a pod affects the placement of other pods. The replicas of a template have equal values.
 ///
-/// `FootprintCache.inputs` must list every field of the pod that is read here.
+/// `FootprintCache.inputs` and a plan's `OutsidePods.excerpt` must list every field of the pod that
+/// is read here.
 final class Footprint: Sendable, Hashable {
     enum Presence: Sendable { case running, terminating, nominated }
 

@@ -9,8 +9,6 @@ import Store
 
 /// Copies of the whole cluster.
 extension HistoryRequest {
-    private static let copyBytesMax: Int = 512 << 20
-
     /// Every object at one revision, for `martlet fork`.
     func export(_ past: Past) async throws(APIError) -> JSON {
         try await caller.requireReadOfEverything()
@@ -35,31 +33,20 @@ extension HistoryRequest {
         var bytes: Int = 0
         try await past.scan(RangeRequest(keys, revision: revision)) { stored throws(APIError) in
             bytes += stored.value.count
-            guard bytes <= Self.copyBytesMax else {
-                throw .tooLarge("the cluster's objects take over \(Self.copyBytesMax >> 20) MiB")
-            }
+            guard bytes <= ObjectCopy.bytesMax else { throw ObjectCopy.tooLarge }
             visit(stored)
         }
     }
 
-    /// All objects but Events. A hidden Secret keeps its keys, on which pods depend.
+    /// All objects but Events.
     func copy(_ past: Past, at revision: Int64, hidesSecrets: Bool) async throws(APIError)
         -> [PlanQuestion.Stored]
     {
-        let (events, secrets) = (ResourceKind.event.prefix(), ResourceKind.secret.prefix())
-        var objects: [PlanQuestion.Stored] = []
-        try await scan(.prefix(Bytes("/registry/".utf8)), past, at: revision) { stored in
-            if events.contains(stored.key) { return }
-            guard hidesSecrets, secrets.contains(stored.key) else {
-                return objects.append((stored.key, stored.value))
-            }
-            guard var secret = try? Object.decode(stored, as: .secret) else { return }
-            // A certificate is public, and a plan checks its dates.
-            for key in secret.json["data"]?.objectValue?.keys ?? [] where key != "tls.crt" {
-                secret.json.set("", at: "data", key)
-            }
-            objects.append((stored.key, secret.encodeStored()))
+        let events: KeyRange = ResourceKind.event.prefix()
+        var copy = ObjectCopy(hidesSecrets: hidesSecrets)
+        try await copy.read(.prefix(Bytes("/registry/".utf8)), past, at: revision) {
+            !events.contains($0.key)
         }
-        return objects
+        return copy.objects(in: .all)
     }
 }

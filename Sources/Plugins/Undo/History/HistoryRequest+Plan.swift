@@ -6,6 +6,7 @@ import Objects
 import Pipeline
 import Rewinding
 import Store
+import Views
 
 extension HistoryRequest {
     /// What would happen after the manifests, a drain or a loss of nodes. Writes nothing.
@@ -21,6 +22,8 @@ extension HistoryRequest {
         } else if question.drained.isEmpty, question.lost.isEmpty {
             throw .badRequest("there is nothing to plan: give manifests, drain or lose")
         }
+        question.namespaces.formUnion(
+            try await namespaces(withPodsOn: Set(question.drained + question.lost), past))
         var report: JSON = try await rehearse(question, past)
         let items: [JSON] = report["items"]?.elements ?? []
         let shown: [JSON] = try await caller.readable(items)
@@ -44,6 +47,16 @@ extension HistoryRequest {
     /// The report on a copy of the cluster, which is not yet cut down to what the user may read.
     func rehearse(_ question: PlanQuestion, _ past: Past) async throws(APIError) -> JSON {
         guard let planner else { throw .unknownPath }
+        var question: PlanQuestion = question
+        if let namespaces: Set<String> = TrialReach(question).namespaces {
+            let report: JSON = try await planner(user.tenant) { () async throws(APIError) in
+                try await PartialCopy.complete(question, in: namespaces, past).bytes
+            }
+            guard let spent: Int64 = report[PlanQuestion.needsWholeCopy]?.intValue else {
+                return report
+            }
+            question.spentMilliseconds = UInt64(clamping: spent)
+        }
         return try await planner(user.tenant) { () async throws(APIError) in
             var whole: PlanQuestion = question
             whole.objects = try await copy(past, at: past.newest, hidesSecrets: true)
@@ -115,6 +128,19 @@ extension HistoryRequest {
             try await commit.delete(object)
         }
         return commit
+    }
+
+    private func namespaces(withPodsOn nodes: Set<String>, _ past: Past) async throws(APIError)
+        -> Set<String>
+    {
+        guard !nodes.isEmpty else { return [] }
+        let excerpt = Excerpt([["spec", "nodeName"]])
+        var found: Set<String> = []
+        try await past.scan(RangeRequest(ResourceKind.pod.prefix(), revision: past.newest)) {
+            let node: String = CoreV1.Pod(excerpt.json(of: $0.value)).spec.nodeName
+            if nodes.contains(node) { found.insert(TrialReach.home($0.key)) }
+        }
+        return found
     }
 
     private func drainedNodes(_ past: Past) async throws(APIError) -> [String] {

@@ -43,6 +43,11 @@ package final class SandboxHost {
             link: GateLink(link: link, client: .agent(node: profile.name), pipeline: gate))
         network = profile.awaitsPolicies ? SimulatedNetwork(node, StoreLink(store)) : nil
         startAgent()
+        // A stand-in may get pods before its first heartbeat has read the Node.
+        let key: Bytes = ResourceKind.node.key(namespace: "", name: profile.name)
+        if profile.capacity == nil, let stored: Object = store.objects[key]?.object {
+            node.agent?.see(node: stored)
+        }
     }
 
     package var name: String { node.profile.name }

@@ -1,16 +1,19 @@
 import Basics
 import Documents
-import History
 import Kinds
-import Objects
+package import Objects
 import Rewinding
 import Store
 import Views
 
 /// The namespaces in which a trial lets things happen. The others only hold their places on nodes
 /// and volumes, so that their trouble costs nothing.
-struct Reach {
-    static var everything: Reach { Reach(namespaces: nil) }
+package struct TrialReach: Sendable {
+    package static let everything: TrialReach = TrialReach(namespaces: nil)
+    /// A sandbox would call them, so a trial shows them only to the rules of `Diagnosis`.
+    package static let webhookKinds: [ResourceKind] = [
+        .mutatingWebhookConfiguration, .validatingWebhookConfiguration,
+    ]
 
     /// What the scheduler reads, and what pods need in order to exist.
     private static let placeKinds: Set<ResourceKind> = [
@@ -24,11 +27,11 @@ struct Reach {
     ]
 
     /// Nil for all.
-    let namespaces: Set<String>?
+    package let namespaces: Set<String>?
 
     private init(namespaces: Set<String>?) { self.namespaces = namespaces }
 
-    init(_ question: PlanQuestion) {
+    package init(_ question: PlanQuestion) {
         var homes: Set<String> = question.namespaces
         for stored in question.changes {
             let name = ObjectName(key: stored.key)
@@ -36,26 +39,19 @@ struct Reach {
             homes.insert(Self.home(stored.key))
         }
         for stored in question.deletions { homes.insert(Self.home(stored.key)) }
-        for object in TrialViews.decode(question.changes, TrialViews.webhookKinds) {
+        for object in PlanQuestion.decode(question.changes, Self.webhookKinds) {
             let webhooks = AdmissionRegistrationV1.ValidatingWebhookConfiguration(object).webhooks
             homes.formUnion(webhooks.compactMap(\.clientConfig.service.ifPresent?.namespace))
-        }
-        let nodes: Set<String> = Set(question.drained + question.lost)
-        let pods: KeyRange = ResourceKind.pod.prefix()
-        for stored in question.objects where !nodes.isEmpty && pods.contains(stored.key) {
-            let pod: JSON? = try? StoredValue(stored.value).decode()
-            let node: String = pod?.path("spec", "nodeName")?.stringValue ?? ""
-            if nodes.contains(node) { homes.insert(Self.home(stored.key)) }
         }
         namespaces = homes.contains("") ? nil : homes
     }
 
-    func contains(_ namespace: String) -> Bool {
+    package func contains(_ namespace: String) -> Bool {
         namespace.isEmpty || namespaces?.contains(namespace) ?? true
     }
 
     /// The object as a trial loads it, if at all.
-    func prepared(_ stored: PlanQuestion.Stored) -> PlanQuestion.Stored? {
+    package func prepared(_ stored: PlanQuestion.Stored) -> PlanQuestion.Stored? {
         if namespaces == nil || contains(Self.home(stored.key)) { return stored }
         guard let kind: ResourceKind = ObjectName(key: stored.key)?.kind else { return nil }
         if kind == .namespace { return stored }
@@ -67,7 +63,7 @@ struct Reach {
     }
 
     /// Empty for an object of the cluster. Custom kinds are not registered before a trial.
-    private static func home(_ key: Bytes) -> String {
+    static func home(_ key: Bytes) -> String {
         if let name = ObjectName(key: key) { return name.home }
         let parts: [ArraySlice<UInt8>] = key.split(separator: UInt8(ascii: "/"))
         return parts.count == 5 ? String(decoding: parts[3], as: UTF8.self) : ""
