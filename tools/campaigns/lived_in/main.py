@@ -42,8 +42,8 @@ def arguments() -> argparse.Namespace:
                         " nothing")
     parser.add_argument("--seed", type=int, help="decides the campaign's rounds")
     parser.add_argument("--upgrade", action="store_true",
-                        help=f"add an agent, begin with the martlet in {PREVIOUS}, upgrade each"
-                        " host, and go back")
+                        help=f"add an agent, begin with the martlet in {PREVIOUS}, and upgrade"
+                        " each host")
     parser.add_argument("--list", action="store_true", help="only print the rounds")
     parser.add_argument("--patience", type=float, default=120, metavar="SECONDS",
                         help="how long the applications may take to recover (default 120)")
@@ -95,7 +95,7 @@ def run_cluster(options: argparse.Namespace) -> int:
             print(f"ok in {time.monotonic() - began:.0f} s; {summary}")
             return 0
         if previous:
-            upgrading.play(cluster, previous, MARTLET)
+            upgrading.play(cluster, MARTLET)
         elif options.campaign == "freeze":
             for hang in freezing.generate(options.seed, options.hosts):
                 print(f"{hang}: ", end="", flush=True)

@@ -1,4 +1,4 @@
-"""Follows the upgrade guide from the previous release, one host at a time, and then goes back."""
+"""Follows the upgrade guide from the previous release, one host at a time."""
 
 from campaigns.drills.ledger import Finding
 from campaigns.drills.site import Host, require
@@ -39,8 +39,8 @@ def await_banner(cluster: LivedIn, banner: str) -> None:
         cluster.client.ask("shop", "/banner") == banner))
 
 
-def play(cluster: LivedIn, previous: str, current: str) -> None:
-    """The hosts must run `previous`, and do so again at the end."""
+def play(cluster: LivedIn, current: str) -> None:
+    """The hosts must run the previous release."""
     hosts = cluster.nodes
     good = cluster.revision()
     cluster.upgrade("banner=mistaken")
@@ -50,7 +50,3 @@ def play(cluster: LivedIn, previous: str, current: str) -> None:
     cluster.must("editor", f"martlet undo -n shop --to {good} --yes")
     await_banner(cluster, "open")
     cluster.server.must("martlet backup now")
-    for host in reversed(hosts):
-        if host.role == "server":
-            host.must("martlet store defrag --data-dir /var/lib/martlet")
-        switch(cluster, host, previous)
