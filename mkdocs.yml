@@ -167,6 +167,7 @@ nav:
           - internals/agent.md
           - internals/stalls.md
           - internals/why.md
+          - internals/plans.md
           - internals/namespace-pause.md
           - internals/access.md
           - internals/notes.md
