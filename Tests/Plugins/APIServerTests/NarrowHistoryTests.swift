@@ -59,6 +59,9 @@ struct NarrowHistoryTests {
             count += answer["items"]?.elements.count ?? 0
         }
         #expect(count > 15)
+        for home in cluster.namespaces {
+            await Self.compare("deleted?namespace=\(home)&owned=true", in: cluster)
+        }
     }
 
     @Test func changesIncludeTheKindsWhoseDefinitionIsGone() async throws {
@@ -171,6 +174,7 @@ struct NarrowHistoryTests {
         let web = "resource=deployment&name=web"
         let questions = [
             ("changes", "changes?namespace=n0&since=0", "kubectl"),
+            ("deleted", "deleted?namespace=n1", "settings"),
             ("findings", "why?namespace=n0&\(web)&skipCauses=true", "Crashed"),
             ("likely cause", "why?namespace=n0&\(web)", "likely"),
             ("certain cause", "why?namespace=n1&\(web)", "\"certain\""),

@@ -30,6 +30,7 @@ final class TestCluster: Sendable {
         options.auditLog = auditLog
         options.representations = representations
         options.tokenKey = tokenKey
+        options.changeIndex = store
         options.isOutOfService = { [isOutOfService] in isOutOfService.withLock { $0 } }
         options.historyClock = { [historyTime] in historyTime.withLock { $0 } ?? .now() }
         server = APIServer(store: store, options: options)

@@ -124,7 +124,8 @@ extension HistoryRequest {
             in: try query.namespace(), past, &notes)
         let (includesOwned, limit) = (try query.flag("owned"), try query.limit(default: 200))
         var latest: [Bytes: Int64] = [:]
-        try await past.deletions(in: .prefix(Bytes("/registry/".utf8)), after: 0) { event in
+        try await past.deletions(around: query("namespace") == nil ? nil : ranges.map(\.keys)) {
+            event in
             let key: Bytes = event.keyValue.key
             let revision: Int64 = event.keyValue.modRevision
             guard ranges.contains(where: { $0.keys.contains(key) && $0.oldest < revision }),

@@ -13,9 +13,9 @@ struct SizeBudget {
 
     var isSpent: Bool { bytes <= 0 || values <= 0 }
 
-    /// The same budget, but no larger than this. A decoded value takes about 32 bytes.
+    /// The same budget, but no larger than this. A decoded value counts as 64 bytes.
     func limited(toBytes limit: Int) -> SizeBudget {
-        SizeBudget(bytes: min(bytes, limit), values: min(values, limit / 32))
+        SizeBudget(bytes: min(bytes, limit), values: min(values, limit / 64))
     }
 
     mutating func charge(_ json: JSON) {

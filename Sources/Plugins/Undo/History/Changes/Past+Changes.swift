@@ -8,6 +8,26 @@ import Store
 
 /// Where in the history something was written.
 extension Past {
+    /// A scan for deletions passes about so many revisions in the time of one key's lookup.
+    static let revisionsPerDeletion: Int64 = 64
+
+    /// Visits the retained deletions of all objects, or at least those in these ranges. Those of
+    /// one key come oldest first.
+    func deletions(around ranges: [KeyRange]?, _ visit: (Event) async throws(APIError) -> Void)
+        async throws(APIError)
+    {
+        var searched: [KeyRange] = [.prefix(Bytes("/registry/".utf8))]
+        if let ranges,
+            let all = try await index?.changes(in: ranges, after: oldest, through: newest)
+        {
+            let keys: Set<Bytes> = Set(all.filter(\.isDeletion).map(\.key))
+            if keys.count <= (newest - oldest) / Self.revisionsPerDeletion {
+                searched = keys.map(KeyRange.key)
+            }
+        }
+        for keys in searched { try await deletions(in: keys, after: 0, visit) }
+    }
+
     /// The journal's values between two revisions, oldest first. Heartbeats, which are most of a
     /// large cluster's history, have none.
     func journal(after low: Int64, through high: Int64) async throws(APIError) -> [KeyValue] {

@@ -53,6 +53,7 @@ extension HistoryRequest {
         // A restore or a move brings the data along.
         let warnings: [String] =
             undoCommand == "undo" ? try await DataWarnings(reader, outcome).sentences() : []
+        try reader.memory.holdAnswer()
         try reader.memory.hold(
             bytes: UndoWriter.memoryBytes(
                 for: outcome.writes, isOneCommit: reader.rewind.isOneCommit))

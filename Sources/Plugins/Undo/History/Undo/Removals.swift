@@ -10,8 +10,6 @@ final class Removals {
     /// The revisions at which one object was created, last written and removed.
     typealias Life = (start: Int64, written: Int64, end: Int64)
 
-    /// A scan passes about so many revisions in the time of one key's lookup.
-    private static let revisionsPerLookup: Int64 = 64
     private static let namespacesMax: Int = 16
 
     private let past: Past
@@ -55,7 +53,7 @@ final class Removals {
     }
 
     private func prefersLookup(after revision: Int64) -> Bool {
-        let cost: Int64 = Int64(lookedUp.count + 1) * Self.revisionsPerLookup
+        let cost: Int64 = Int64(lookedUp.count + 1) * Past.revisionsPerDeletion
         return past.index != nil && revision < floor
             && cost <= past.newest - max(revision, past.oldest)
     }

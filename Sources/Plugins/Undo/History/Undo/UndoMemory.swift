@@ -9,7 +9,7 @@ final class UndoMemory {
     /// An undo of this size never waits, because it may be what ends an overload.
     private static let guaranteedBytes: Int = 4 << 20
     /// What one decoded value takes beside its text, with the copy that admission makes of it.
-    private static let valueBytes: Int = 96
+    private static let valueBytes: Int = 128
 
     private let budget: MemoryBudget?
     private var held: Int = 0
@@ -27,6 +27,10 @@ final class UndoMemory {
         let extent = Extent(object.json)
         try hold(bytes: extent.bytes + extent.nodes * Self.valueBytes)
     }
+
+    /// The answer shows what is held so far, and is itself held as a document, as text, and in the
+    /// connection's buffer.
+    func holdAnswer() throws(APIError) { try hold(bytes: min(held, 3 * answer.bytes)) }
 
     /// Leaves a quarter of the budget to the other requests.
     func hold(bytes: Int) throws(APIError) {
