@@ -10,8 +10,6 @@ public import PluginParameters
 
 /// The cluster's DNS server, on UDP and TCP.
 public struct DNSPlugin: Sendable {
-    private static let datagramsPerRead: Int = 32
-
     private let service: NIOLoopBound<DNSService>
     private let compiler: ZoneCompiler
     private let listeners: [any Channel]
@@ -80,6 +78,8 @@ public struct DNSPlugin: Sendable {
         listeners.first?.closeFuture.whenComplete { _ in task.cancel() }
     }
 
+    package var udpAddress: SocketAddress? { listeners.first?.localAddress }
+
     /// Nil if only the UDP port could be bound.
     package var tcpListener: (any Channel)? { listeners.dropFirst().first }
 
@@ -95,18 +95,17 @@ public struct DNSPlugin: Sendable {
     private static func listenUDP(
         _ address: SocketAddress, _ service: NIOLoopBound<DNSService>
     ) async throws -> any Channel {
-        let buffers = FixedSizeRecvByteBufferAllocator(
-            capacity: datagramsPerRead * requestBytesMax)
+        let buffers = FixedSizeRecvByteBufferAllocator(capacity: requestBytesMax)
         return try await DatagramBootstrap(group: service.eventLoop)
             .channelOption(.socketOption(.so_reuseaddr), value: 1)
             .channelOption(.socketOption(.so_rcvbuf), value: 1 << 20)
-            .channelOption(.datagramVectorReadMessageCount, value: datagramsPerRead)
             .channelOption(.recvAllocator, value: buffers)
             .channelOption(.maxMessagesPerRead, value: 1)
             .channelOption(.writeBufferWaterMark, value: .init(low: 1 << 19, high: 1 << 20))
             .channelInitializer { channel in
                 channel.eventLoop.makeCompletedFuture {
-                    try channel.pipeline.syncOperations.addHandler(UDPHandler(service.value))
+                    try channel.pipeline.syncOperations.addHandler(
+                        UDPHandler(service.value, for: channel))
                 }
             }
             .bind(to: address).get()

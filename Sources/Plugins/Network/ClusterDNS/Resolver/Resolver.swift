@@ -45,7 +45,7 @@ public struct Resolver: Sendable {
     }
 
     private static let aliasesMax: Int = 8
-    private static let udpBytes: ClosedRange<Int> = 512...4096
+    static let udpBytes: ClosedRange<Int> = 512...4096
 
     private var zone: ClusterZone
     private var rewrites: [NameRewrite] = []

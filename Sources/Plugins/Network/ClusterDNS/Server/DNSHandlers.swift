@@ -4,42 +4,54 @@ import NIOCore
 /// The largest request that is read, by either transport.
 let requestBytesMax: Int = 2048
 
-/// Answers a batch of datagrams with one flush. Replies are dropped while the socket is full.
+/// When NIO has read one datagram, answers it and those behind it as a batch. Replies that are not
+/// known or cannot be sent at once go through NIO, and are dropped while its buffer is full.
 final class UDPHandler: ChannelInboundHandler {
     typealias InboundIn = AddressedEnvelope<ByteBuffer>
     typealias OutboundOut = AddressedEnvelope<ByteBuffer>
 
     private let service: DNSService
+    private let socket: CInt
+    private let batch: DatagramBatch = DatagramBatch()
 
-    init(_ service: DNSService) { self.service = service }
+    init(_ service: DNSService, for channel: any Channel) throws {
+        let found: CInt? = try channel.pipeline.syncOperations.withUnsafeTransportIfAvailable(
+            of: CInt.self, { $0 })
+        guard let found else { throw ChannelError.operationUnsupported }
+        (self.service, socket) = (service, found)
+    }
 
     func channelRead(context: ChannelHandlerContext, data: NIOAny) {
-        let envelope: InboundIn = unwrapInboundIn(data)
-        let client: SocketAddress = envelope.remoteAddress
-        let request = Bytes(buffer: envelope.data)
+        batch.receive(after: unwrapInboundIn(data), from: socket)
+        for index in 0..<batch.requestCount { answer(index, context) }
+        // After a close, the socket's number may belong to another.
+        guard context.channel.isActive else { return }
+        for envelope in batch.sendReplies(to: socket) { send(envelope, context) }
+    }
+
+    private func answer(_ index: Int, _ context: ChannelHandlerContext) {
+        let request: Bytes = batch.request(index)
+        let address: IPAddress? = batch.clientIPv4(index)
         let step: Resolver.Step = service.respond(to: request, isTCP: false)
-        if case .reply(let reply) = step { return write(reply, to: client, context) }
+        if case .reply(let reply) = step {
+            note(reply, to: address)
+            return batch.answer(index, with: reply)
+        }
+        let client: SocketAddress = batch.client(index)
         service.complete(step, of: request, isTCP: false) { reply in
             guard let reply else { return }
-            self.write(reply, to: client, context)
-            context.flush()
+            self.note(reply, to: address)
+            self.send(OutboundOut(remoteAddress: client, data: ByteBuffer(bytes: reply)), context)
         }
     }
 
-    func channelReadComplete(context: ChannelHandlerContext) { context.flush() }
+    private func note(_ reply: Bytes, to address: IPAddress?) {
+        if let address { service.failed.note(reply, to: address, now: .now()) }
+    }
 
-    private func write(_ reply: Bytes, to client: SocketAddress, _ context: ChannelHandlerContext) {
-        if case .v4(let peer) = client {
-            // The address follows the family and the port. Its field belongs to a module of NIO's.
-            let word: UInt32 = unsafe withUnsafeBytes(of: peer.address) {
-                unsafe $0.load(fromByteOffset: 4, as: UInt32.self)
-            }
-            service.failed.note(reply, to: IPAddress(v4: UInt32(bigEndian: word)), now: .now())
-        }
+    private func send(_ envelope: OutboundOut, _ context: ChannelHandlerContext) {
         guard context.channel.isWritable else { return }
-        let envelope = OutboundOut(
-            remoteAddress: client, data: ByteBuffer(bytes: reply))
-        context.write(wrapOutboundOut(envelope), promise: nil)
+        context.writeAndFlush(wrapOutboundOut(envelope), promise: nil)
     }
 }
 
