@@ -77,6 +77,50 @@ struct ProxyTests {
         }
     }
 
+    @Test func `Clients that ask at the same moment each get their own response`() async throws {
+        typealias Client = NIOAsyncChannel<ByteBuffer, ByteBuffer>
+        var random = SeededRandom(seed: 3)
+        try await withProxy("http") { request, writer in
+            writer.start(status: 200, headers: ["content-length": "\(request.body.count)"])
+            try? await writer.write(request.body)
+            writer.finish()
+        } _: { setup in
+            // The second round finds connections to the backend, so requests are batched too.
+            for round in 0..<2 {
+                var clients: [(client: Client, body: String)] = []
+                for index in 0..<SendBatch.messagesMax + 10 {
+                    let client: Client = try await ClientBootstrap(group: loop)
+                        .connect(host: "127.0.0.1", port: setup.port) { channel in
+                            channel.eventLoop.makeCompletedFuture {
+                                try Client(wrappingChannelSynchronously: channel)
+                            }
+                        }
+                    let text = String(repeating: "\(round).\(index) ", count: random.below(1000))
+                    clients.append((client, "<\(text)>"))
+                }
+                try await loop.submit { [clients] in
+                    for (client, body) in clients {
+                        let length: String = "Content-Length: \(body.utf8.count)"
+                        let head: String = "PUT / HTTP/1.1\r\nHost: a\r\n\(length)\r\n\r\n"
+                        client.channel.writeAndFlush(ByteBuffer(string: head + body), promise: nil)
+                    }
+                }.get()
+                for (client, body) in clients {
+                    let response: String = try await client.executeThenClose { inbound, _ in
+                        var text: String = ""
+                        for try await piece in inbound {
+                            text += String(buffer: piece)
+                            if text.hasSuffix(">") { break }
+                        }
+                        return text
+                    }
+                    #expect(response.hasPrefix("HTTP/1.1 200 OK\r\n"))
+                    #expect(response.drop { $0 != "<" } == body)
+                }
+            }
+        }
+    }
+
     @Test(
         arguments: ["http", "h2c"],
         [("GET", 0, 3), ("PUT", 65_536, 3), ("PUT", 900_000, 1), ("POST", 1, 1)])

@@ -26,4 +26,9 @@ struct PlainSocket {
         }
         if count > 0 { bytes.moveReaderIndex(forwardBy: count) }
     }
+
+    /// Returns whether the batch has taken the bytes. The channel must hold no unsent bytes.
+    func add(_ bytes: ByteBuffer, to batch: SendBatch) -> Bool {
+        channel.isActive && batch.add(bytes, for: descriptor)
+    }
 }

@@ -27,6 +27,8 @@ class HTTP1Connection: ChannelDuplexHandler, RemovableChannelHandler, Supervised
     private var readBufferBytes: Int = 0
     private var needsFlush = false
     private var isFlushQueued: Bool = false
+    /// Whether the worker will call `flushQueued`.
+    private var isListed: Bool = false
     private lazy var socket: PlainSocket? = context.flatMap { PlainSocket($0.channel) }
     /// False only if the channel has no unsent bytes.
     private var mayHaveBacklog: Bool = false
@@ -156,20 +158,40 @@ class HTTP1Connection: ChannelDuplexHandler, RemovableChannelHandler, Supervised
     /// A peer that gets many is then woken once, and does not interrupt the proxy for each.
     final func flush() {
         guard !needsFlush, output.readableBytes <= Self.joinedBytesMax else { return flushNow() }
-        guard !isFlushQueued, output.readableBytes > 0 else { return }
+        guard output.readableBytes > 0 else { return }
         isFlushQueued = true
+        guard !isListed else { return }
+        isListed = true
         worker.flushAfterReads(self)
     }
 
-    /// Sends what `flush` has left waiting.
+    /// Offers the batch what `flush` has left waiting. After true, `noteSent` must come next.
+    final func addOutput(to batch: SendBatch) -> Bool {
+        mayBypassChannel() && socket?.add(output, to: batch) == true
+    }
+
+    final func noteSent(_ count: Int) {
+        guard count == output.readableBytes else { return output.moveReaderIndex(forwardBy: count) }
+        isFlushQueued = false
+        output.clear()
+    }
+
+    /// Sends what `flush` has left waiting, and no batch has sent.
     final func flushQueued() {
+        isListed = false
         guard isFlushQueued else { return }
-        if !needsFlush, !isClosing, let socket {
-            if mayHaveBacklog { mayHaveBacklog = context?.channel.unsentBytes != 0 }
-            if !mayHaveBacklog { socket.send(&output) }
+        if mayBypassChannel(), let socket {
+            socket.send(&output)
             if output.readableBytes == 0 { output.clear() }
         }
         flushNow()
+    }
+
+    /// Whether output waits, and the channel holds no bytes that have to leave before it.
+    private func mayBypassChannel() -> Bool {
+        guard isFlushQueued, !needsFlush, !isClosing else { return false }
+        if mayHaveBacklog, socket != nil { mayHaveBacklog = context?.channel.unsentBytes != 0 }
+        return !mayHaveBacklog
     }
 
     final func flushNow() {

@@ -75,6 +75,7 @@ final class Worker: @unchecked Sendable {
     private var retiring: [Endpoint: Int] = [:]
     private var members: [ObjectIdentifier: any Supervised] = [:]
     private var unflushed: [HTTP1Connection] = []
+    private lazy var sends: SendBatch = SendBatch()
     private var drained: EventLoopPromise<Void>?
     private(set) var isDraining = false
 
@@ -167,7 +168,20 @@ final class Worker: @unchecked Sendable {
         loop.execute {
             let connections: [HTTP1Connection] = exchange(&self.unflushed, with: [])
             self.unflushed.reserveCapacity(connections.count)
+            if connections.count > 1 { self.sendTogether(connections) }
             for connection in connections { connection.flushQueued() }
+        }
+    }
+
+    /// Calls no handler, so that no socket closes while a batch names it.
+    private func sendTogether(_ connections: [HTTP1Connection]) {
+        var rest: ArraySlice<HTTP1Connection> = connections[...]
+        while !rest.isEmpty, sends.isOpen {
+            let added: [HTTP1Connection] = rest.prefix(SendBatch.messagesMax).filter {
+                $0.addOutput(to: sends)
+            }
+            for (connection, count) in zip(added, sends.submit()) { connection.noteSent(count) }
+            rest = rest.dropFirst(SendBatch.messagesMax)
         }
     }
 
