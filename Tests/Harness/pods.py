@@ -127,6 +127,14 @@ class SharedPodTests(PodTools):
                 volumes=[{"name": "p", "projected": {"defaultMode": 0o400, "sources": sources}}]))
         self.assertEqual(self.output("paths"), "v\nv\n600 4100\n")
 
+    def test_a_token_is_in_memory_until_its_pod_has_ended(self):
+        script = "stat -fc %T /var/run/secrets/kubernetes.io/serviceaccount/token"
+        self.create(pod("memory", container(script)))
+        self.assertEqual(self.output("memory"), "tmpfs\n")
+        uid = self.cluster.get_json("pod", "memory")["metadata"]["uid"]
+        self.until("memory", lambda: f"{uid}/volumes" not in
+                   pathlib.Path("/proc/self/mountinfo").read_text())
+
     def test_a_followed_log_ends_at_its_byte_limit(self):
         self.create(pod("talker", container("echo hello; " + IDLE)))
         self.until("talker", lambda: self.cluster.kubectl("logs", "talker").out)

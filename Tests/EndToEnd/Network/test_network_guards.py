@@ -150,7 +150,8 @@ class NetworkGuards(unittest.TestCase):
         name = self.agent.run("dig", "+short", "@10.244.0.1", "ssh.default.svc.cluster.local")
         self.assertEqual(name.out.strip(), cluster_ip)
 
-        records = json.loads((self.agent.data / "node/addresses.json").read_text())["pods"]
+        records = json.loads(self.agent.run(
+            "sh", "-c", "cat /run/martlet/host-*/node/addresses.json").out)["pods"]
         uid = next(record["uid"] for record in records if record["name"] == "web")
         os.kill(int((self.agent.data / "node/pods" / uid / "shim.pid").read_text()), signal.SIGKILL)
         wait_for("the endpoint to leave", lambda: f"{self.web}:8080" not in self.agent.run(

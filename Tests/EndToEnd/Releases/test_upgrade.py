@@ -15,6 +15,7 @@ from cluster import ETCDCTL, MARTLET, Cluster, run, wait_for
 from hosts import PREVIOUS, Lan
 from images import BUSYBOX, require_containerd
 from ledger import Ledger
+from pods import container, mount, pod
 from test_join import PROCESS
 
 EXTRA_SECONDS = 600
@@ -267,8 +268,11 @@ class MixedReleaseTests(unittest.TestCase):
             contextlib.closing(Cluster(replicas=1, flags=["--runtime=containerd"])))
         with mock.patch("cluster.MARTLET", PREVIOUS):
             cluster.up()
-        wait_for("a pod", lambda: cluster.kubectl(
-            "run", "old", "--image", BUSYBOX, "--", "sh", "-c", "while date; do sleep 1; done"))
+        cluster.kubectl("create", "secret", "generic", "word", "--from-literal=word=plum")
+        old = pod("old", container("while cat /s/word; do echo; sleep 1; done", "old",
+                                   volumeMounts=[mount("s", "/s")]),
+                  restartPolicy="Always", volumes=[{"name": "s", "secret": {"secretName": "word"}}])
+        wait_for("a pod", lambda: cluster.kubectl("create", "-f", "-", input=json.dumps(old)))
         cluster.kubectl("wait", "--for=condition=Ready", "pod/old", "--timeout=50s")
         before = cluster.get_json("pod", "old")["status"]["containerStatuses"][0]["containerID"]
         cluster.kill_everything()
@@ -280,6 +284,19 @@ class MixedReleaseTests(unittest.TestCase):
         wait_for("the log grows", lambda: link.stat().st_size > size)
         self.assertEqual(
             cluster.get_json("pod", "old")["status"]["containerStatuses"][0]["containerID"], before)
+
+        # The running container keeps its volumes on the disk, and the next one has them in memory.
+        cluster.kubectl("patch", "secret", "word", "-p", '{"stringData": {"word": "pear"}}')
+        cluster.kubectl("label", "pod", "old", "refresh=now")
+        wait_for("the new word", lambda: "pear" in link.read_text())
+        node = pathlib.Path(cluster.directory, "node-1")
+        self.assertFalse((node / "addresses.json").exists())
+        cluster.stop()
+        cluster.up()
+        wait_for("a tmpfs", lambda: cluster.kubectl(
+            "exec", "old", "--", "stat", "-fc", "%T", "/s/word").out == "tmpfs\n")
+        cluster.stop()
+        self.assertEqual(list(node.glob("pods/*/volumes/*")), [])
 
     def test_an_old_agent_works_with_a_new_server(self):
         self.upgrade_hosts(["server", "agent"])

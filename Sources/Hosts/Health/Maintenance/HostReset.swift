@@ -45,6 +45,7 @@ package struct HostReset {
         if NetworkSettings.hasHostAddress, !layout.isStoreOnly, !directory.isIsolated {
             try await removeNetwork()
         }
+        RunFolder.remove(ofHost: directory.path)
         notify(.progress("removed containers, mounts, links and rules"))
         guard deletingData else {
             return notify(.progress("kept \(directory.path)", remedy: .deleteData))
@@ -73,6 +74,14 @@ package struct HostReset {
         for target in links {
             notify(.progress("kept the volumes in \(target), to which it had a link"))
         }
+    }
+
+    /// Discards what a stopped cluster has in memory, without reading its settings. Blocking.
+    package static func dropMemory(of directory: DataDirectory) throws {
+        for name in try Files.directories(in: directory.path) where name.hasPrefix("node-") {
+            try PodDirectory.unmountVolumes(ofNode: "\(directory.path)/\(name)")
+        }
+        RunFolder.remove(ofHost: directory.path)
     }
 
     /// Throws if a mount would stop the directory's deletion halfway. Blocking.

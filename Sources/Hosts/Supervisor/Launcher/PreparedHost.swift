@@ -100,6 +100,7 @@ struct PreparedHost: Sendable {
         if case .success(true) = isRestarting { return }
         if member == nil {
             machine.endAbandonedPods()
+            RunFolder.remove(ofHost: directory.path)
         } else {
             try blockOn { await ServiceRestart(directory).endLeftovers() }
         }

@@ -16,7 +16,7 @@ public struct Clearance: Sendable, Hashable {
         self.problem = problem
     }
 
-    /// The answers in a node's directory, by address.
+    /// The answers in a node's `RunFolder`, by address.
     public static func read(in directory: String) -> [String: Clearance] {
         guard let bytes = try? Files.read(path(in: directory)), let json = try? JSON.parse(bytes),
             json["format"]?.intValue == 1

@@ -58,7 +58,7 @@ public struct PodRecord: Sendable, Hashable {
     /// `address`, and then `ipv6Address` if there is one.
     public var addresses: [IPAddress] { [address, ipv6Address].compactMap { $0 } }
 
-    /// The file in a node's directory.
+    /// The file in a node's `RunFolder`.
     public static func path(in directory: String) -> String { directory + "/addresses.json" }
 
     /// Nil if the node has no readable file.
@@ -88,6 +88,7 @@ public struct PodRecord: Sendable, Hashable {
     /// Replaces the node's file as a whole.
     public static func write(_ records: [PodRecord], in directory: String) throws {
         let json: JSON = ["format": 1, "pods": .array(records.map(\.json))]
+        try Files.makeDirectories(directory)
         try Files.replace(path(in: directory), with: json.bytes())
     }
 

@@ -24,6 +24,20 @@ extension PodDirectory {
         }
     }
 
+    /// Marks a prepared container if it can write to a volume that outlives the pod.
+    package func markLastingWrites(of container: ContainerConfiguration) throws(FileError) {
+        let lasts: Bool = container.mounts.contains {
+            !$0.isReadOnly && !$0.hostPath.pathParts.starts(with: path.pathParts)
+        }
+        guard lasts else { return }
+        try Files.write([], to: syncMarker(container.name, attempt: container.attempt))
+    }
+
+    /// The file of `markLastingWrites`. It is removed once those writes are on the disk.
+    package func syncMarker(_ name: String, attempt: Int) -> String {
+        folder(name, attempt) + "/sync-at-exit"
+    }
+
     /// The container's volumes and the files that the agent provides, outer mounts first.
     package func mounts(of container: ContainerConfiguration) -> [Mount] {
         let target: String = CoreV1.Container(container.spec).terminationMessagePath
@@ -102,10 +116,18 @@ extension PodDirectory {
         }
     }
 
+    /// Does that for every pod of a node, also for those that have no sandbox.
+    package static func unmountVolumes(ofNode directory: String) throws(FileError) {
+        for uid in try Files.directories(in: directory + "/pods") {
+            try PodDirectory(path: "\(directory)/pods/\(uid)").unmountVolumes()
+        }
+    }
+
     /// After an error the records of what is left stay, so that it can be tried again.
     package func remove() throws(FileError) {
         try unmountVolumes()
         try withdrawLogs()
         Files.remove(path)
+        forgetSyncs()
     }
 }

@@ -6,6 +6,9 @@ package import Host
 /// The records that decide whether a container runs again. They outlive whatever the runtime keeps
 /// of it, and each is on the disk when its function returns. Blocking.
 extension PodDirectory {
+    /// The folders whose entries in their parents this process has synced.
+    private static let durable: Locked<Set<String>> = Locked([])
+
     /// Records that a container which must not run twice is about to start.
     package func markBegun(_ container: String) throws(FileError) {
         try sync([(container, [])], in: "begun")
@@ -78,10 +81,17 @@ extension PodDirectory {
         let own: String = path + "/" + name
         try Files.makeDirectories(own)
         for file in files { try Files.write(file.content, to: own + "/" + file.name, syncs: true) }
-        // Nothing else has synced the folders that lead to it.
-        let pods: String = Files.folder(of: path)
-        for folder in [own, path, pods, Files.folder(of: pods)] {
-            try Files.sync(directory: folder)
+        try Files.sync(directory: own)
+        // Nothing else syncs the folders that lead to it.
+        for folder in [own, path, Files.folder(of: path)]
+        where !Self.durable.withLock({ $0.contains(folder) }) {
+            try Files.sync(directory: Files.folder(of: folder))
+            Self.durable.withLock { _ = $0.insert(folder) }
         }
+    }
+
+    /// Call it when the directory is removed, because a static pod may return with the same uid.
+    func forgetSyncs() {
+        Self.durable.withLock { $0 = $0.filter { $0 != path && Files.folder(of: $0) != path } }
     }
 }

@@ -19,6 +19,8 @@ package struct VolumeDirectory: Sendable {
     let aliases: [HostPathAlias]
     /// Asked during the `fsGroup` walk of a claim, which fails once this is true.
     package var isStopped: @Sendable () -> Bool = { false }
+    /// Whether it is certain that no container has these volumes mounted.
+    package var isUnused: Bool = false
 
     package init(
         root: String, isolation: RuntimeHost.Isolation, hiddenPaths: [String],
@@ -84,8 +86,15 @@ package struct VolumeDirectory: Sendable {
         var first: RuntimeError?
         for volume in pod.spec["volumes"]?.elements ?? [] {
             let name = volume["name"]?.stringValue ?? ""
+            let isInMemory: Bool = canMount && MemoryVolume.isInMemory(volume)
+            let memoryBytes: UInt64? =
+                isInMemory
+                ? MemoryVolume.bytes(
+                    sizeLimit: Quantity(volume.path("emptyDir", "sizeLimit"))?.value, of: pod,
+                    nodeBytes: facts.allocatable["memory"], isolation: isolation) : nil
             do {
                 if let files = try VolumeFiles.make(volume, facts: facts, sources: sources) {
+                    if let memoryBytes { try moveToMemory(root + "/" + name, bytes: memoryBytes) }
                     try write(files, to: root + "/" + name, group: group)
                 } else if claims == nil || (volume["image"] != nil && isolation == .containers) {
                     continue
@@ -94,11 +103,8 @@ package struct VolumeDirectory: Sendable {
                     try link(
                         claimed, as: name, group: isReadOnly ? nil : group,
                         policy: security.fsGroupChangePolicy)
-                } else if let source = volume["emptyDir"] {
-                    let bytes: UInt64 = MemoryVolume.bytes(
-                        sizeLimit: Quantity(source["sizeLimit"])?.value, of: pod,
-                        nodeBytes: facts.allocatable["memory"], isolation: isolation)
-                    try makeEmpty(name, source, group: group, memoryBytes: bytes)
+                } else if volume["emptyDir"] != nil {
+                    try makeEmpty(root + "/" + name, group: group, memoryBytes: memoryBytes)
                 } else if let source = volume["hostPath"] {
                     try check(
                         source["path"]?.stringValue ?? "", type: source["type"]?.stringValue ?? "")
@@ -143,26 +149,43 @@ package struct VolumeDirectory: Sendable {
         try attach(target, as: name, group: group, policy: policy)
     }
 
-    private func makeEmpty(_ name: String, _ source: JSON, group: UInt32?, memoryBytes: UInt64)
-        throws
-    {
-        let path = root + "/" + name
-        let isInMemory: Bool = source["medium"]?.stringValue == "Memory" && canMount
-        // A reboot leaves only the mount point, on the same device as its parent.
-        let isUnmounted: Bool = Files.identity(path)?.first == Files.identity(root)?.first
-        guard !Files.isDirectory(path) || (isInMemory && isUnmounted) else { return }
-        try Files.makeDirectories(path, mode: 0o755)
-        if isInMemory {
-            let error = unsafe martlet_mount_tmpfs(path, memoryBytes)
-            guard error == 0 else {
-                unsafe rmdir(path)
-                throw RuntimeError("FailedMount", "mounting tmpfs: \(errnoText(error))")
-            }
+    /// With `memoryBytes`, the volume is a tmpfs of that size.
+    private func makeEmpty(_ path: String, group: UInt32?, memoryBytes: UInt64?) throws {
+        if let memoryBytes {
+            guard !isMounted(path) else { return }
+            try mountMemory(at: path, bytes: memoryBytes)
+        } else {
+            guard !Files.isDirectory(path) else { return }
+            try Files.makeDirectories(path, mode: 0o755)
         }
         // A tmpfs keeps its sticky bit, as /tmp and /dev/shm do, for which it often stands.
-        let mode: mode_t = isInMemory ? 0o1777 : 0o777
+        let mode: mode_t = memoryBytes == nil ? 0o777 : 0o1777
         if let group { Files.setGroup(path, group) }
         Files.setMode(path, group == nil ? mode : mode | 0o2000)
+    }
+
+    /// Makes a volume of API data a tmpfs. One that has files on the disk stays there while
+    /// containers may use it, because they would see no more updates.
+    private func moveToMemory(_ path: String, bytes: UInt64) throws {
+        guard !isMounted(path), isUnused || Files.linkTarget(path + "/..data") == nil else {
+            return
+        }
+        Files.remove(path)
+        try mountMemory(at: path, bytes: bytes)
+    }
+
+    /// A reboot leaves only the mount point, on the same device as its parent.
+    private func isMounted(_ path: String) -> Bool {
+        Files.identity(path).map { $0.first != Files.identity(root)?.first } ?? false
+    }
+
+    private func mountMemory(at path: String, bytes: UInt64) throws {
+        try Files.makeDirectories(path, mode: 0o755)
+        let error: Int32 = unsafe martlet_mount_tmpfs(path, bytes)
+        guard error == 0 else {
+            unsafe rmdir(path)
+            throw RuntimeError("FailedMount", "mounting tmpfs: \(errnoText(error))")
+        }
     }
 
     @discardableResult

@@ -128,6 +128,8 @@ struct DeleteCommand: AsyncParsableCommand, ChoosesCluster {
         for name in try Files.directories(in: directory.path) where name.hasPrefix("replica-") {
             try DirectoryLock(path: "\(directory.path)/\(name)/lock", holder: "martlet").release()
         }
+        // An isolated cluster's has ended with its namespaces.
+        if !directory.isIsolated { try HostReset.dropMemory(of: directory) }
         try HostReset.requireNoMounts(below: directory)
         // RootlessKit is needed only for what this leaves.
         if !directory.isIsolated { Files.remove(directory.path) }

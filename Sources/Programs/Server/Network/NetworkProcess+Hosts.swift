@@ -40,8 +40,9 @@ extension NetworkProcess {
 
     var nodeNames: [String] { joined.map { [$0.identity.name] } ?? layout.nodes }
 
+    /// The folders with the pod records, by node.
     var nodeDirectories: [String: String] {
-        Dictionary(nodeNames.map { ($0, directory.nodePath($0)) }) { first, _ in first }
+        Dictionary(nodeNames.map { ($0, RunFolder.path(ofNode: directory.nodePath($0))) }) { $1 }
     }
 
     /// Where this host may have to reach the API and the store. The list of servers does not

@@ -101,6 +101,9 @@ extension DataDirectory {
                     "\(hostPath) is missing, and with it the cluster's runtime, ranges and flags;"
                         + #" put it back, or write {"format": 2} there and give the flags again"#)
             }
+            for node in try layoutFile.get()?.nodes ?? [] {
+                try OldAddressFiles.move(fromNode: nodePath(node))
+            }
             guard let file else { return }
             // The last run may have ended before it removed the old files.
             if old == nil { OldFiles.remove(from: self) } else { try save(file, replacing: old) }

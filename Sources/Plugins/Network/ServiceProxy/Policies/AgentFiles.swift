@@ -6,7 +6,10 @@ import ObjectCache
 /// The pod records that this host's agents write, and the answers to them.
 struct AgentFiles {
     private let directories: [String: String]
-    private let watch: FolderWatch?
+    private let wakeup: Wakeup
+    private var watch: FolderWatch?
+    /// The identities of the folders that `watch` is on.
+    private var watched: [[UInt64]?]?
     private let mayHaveChanged: Locked<Bool> = Locked(true)
     /// By node.
     private(set) var records: [String: [PodRecord]] = [:]
@@ -17,12 +20,21 @@ struct AgentFiles {
     /// Signals `wakeup` when there may be something to `read`.
     init(_ directories: [String: String], wakeup: Wakeup) {
         self.directories = directories
-        for directory in directories.values { try? Files.makeDirectories(directory) }
-        watch = FolderWatch(Array(directories.values)) { [mayHaveChanged] in
+        self.wakeup = wakeup
+        answers = directories.mapValues(Clearance.read)
+        renewWatch()
+    }
+
+    /// The removal of a folder ends its watch, which signals once more.
+    private mutating func renewWatch() {
+        let folders: [String] = directories.values.sorted()
+        guard folders.map(Files.identity) != watched else { return }
+        for folder in folders { try? Files.makeDirectories(folder) }
+        watched = folders.map(Files.identity)
+        watch = FolderWatch(folders) { [mayHaveChanged, wakeup] in
             mayHaveChanged.withLock { $0 = true }
             wakeup.signal()
         }
-        answers = directories.mapValues(Clearance.read)
     }
 
     /// False if the kernel gives no watch, so that nothing signals.
@@ -51,9 +63,12 @@ struct AgentFiles {
             return flag
         }
         guard isDue || watch == nil else { return false }
+        renewWatch()
         let old: [String: [PodRecord]] = records
-        records = directories.compactMapValues {
-            PodRecord.read(in: $0)?.filter { !$0.usesHostNetwork }
+        // Pods keep their rules while a removed file waits to be written again.
+        for (node, directory) in directories {
+            records[node] =
+                PodRecord.read(in: directory)?.filter { !$0.usesHostNetwork } ?? old[node]
         }
         return records != old
     }

@@ -144,7 +144,8 @@ public final class NodeAgent: Sendable {
             kubeletRoot: configuration.kubeletRoot, settings: configuration.settings)
         let mounted = MountedDisks(file: configuration.directory + "/mount-points.json")
         extraMounts = configuration.extraMounts.map { $0.guarded(by: mounted) }
-        addresses = PodAddresses(directory: configuration.directory, runtime: runtime)
+        addresses = PodAddresses(
+            directory: RunFolder.path(ofNode: configuration.directory), runtime: runtime)
         mirrors = MirrorPods(access: access, nodeName: configuration.nodeName)
         tokens = ServiceAccountTokens { path, body in
             guard let api = configuration.api else {

@@ -53,8 +53,9 @@ extension NodeAgent {
         if !health.isEmpty { report(pod.uid, .health(health)) }
     }
 
-    /// Detaches the CSI and NFS mounts of a node whose pods have all stopped. Blocking.
+    /// Detaches the volumes of a node whose pods have all stopped. Blocking.
     public static func dropMounts(directory: String, kubeletRoot: String) throws {
         try ExternalVolumes.dropMounts(nodeDirectory: directory, kubeletRoot: kubeletRoot)
+        try PodDirectory.unmountVolumes(ofNode: directory)
     }
 }

@@ -72,14 +72,15 @@ extension NodeAgent {
     /// Frees the volumes of a pod that has ended, and of an evicted pod also the containers.
     func cleanUp(_ uid: String, isEvicted: Bool) async {
         defer { releasedPods.update { _ = $0.insert(uid) } }
-        guard isEvicted || runtime.host.isolation == .containers, !Task.isCancelled else { return }
+        guard !Task.isCancelled else { return }
+        let freesDisk: Bool = isEvicted || runtime.host.isolation == .containers
         for container in await runtime.listContainers(sandbox: uid) where isEvicted {
             await runtime.removeContainer(container.id)
         }
         await finishFileWork(of: uid)
         try? await runtime.host.removeFiles(of: uid) { directory in
             try directory.unmountVolumes()
-            Files.remove(directory.volumes)
+            if freesDisk { Files.remove(directory.volumes) }
         }
     }
 }

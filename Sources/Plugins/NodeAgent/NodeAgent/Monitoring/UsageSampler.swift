@@ -124,7 +124,8 @@ final class UsageSampler: Sendable {
             if volume.ephemeral.exists { usage.claim = "\(pod.name)-\(volume.name)" }
             // A claim can be too large to walk, and only its file system limits it.
             if usage.claim != nil || isExternal { usage.used = usage.fileSystem.used }
-            usage.isEphemeral = usage.claim == nil && !isExternal && volume.emptyDir.medium.isEmpty
+            usage.isEphemeral =
+                usage.claim == nil && !isExternal && !MemoryVolume.isInMemory(volume.json)
             result.append(usage)
         }
         return result

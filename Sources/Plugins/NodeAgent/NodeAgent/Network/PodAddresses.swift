@@ -1,5 +1,6 @@
 import AgentCore
 import Basics
+import Host
 import HostState
 import Kinds
 import Logging
@@ -54,7 +55,7 @@ final class PodAddresses: Sendable {
             }
             await update(&ledger, starting.merging(pods()) { _, known in known })
             var failure: String?
-            if ledger.records != written {
+            if ledger.records != written || !Files.exists(PodRecord.path(in: directory)) {
                 do {
                     try PodRecord.write(ledger.sorted, in: directory)
                     written = ledger.records

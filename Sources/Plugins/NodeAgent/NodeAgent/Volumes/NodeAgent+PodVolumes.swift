@@ -81,9 +81,10 @@ extension NodeAgent {
             let (facts, directory) = (podFacts(object, pod.lifecycle), volumeDirectory(object.uid))
             // A claim may have to get the `fsGroup`, file by file, or wait while another pod does.
             let name: String? = claims == nil ? nil : "the setup of the pod's volumes"
+            let isUnused: Bool = claims == nil ? false : await !hasSandbox(object.uid)
             try await guarded(object, as: name, unless: isObsolete) { isStopped in
                 var directory: VolumeDirectory = directory
-                directory.isStopped = isStopped
+                (directory.isStopped, directory.isUnused) = (isStopped, isUnused)
                 try directory.prepare(object, facts: facts, sources: sources, claims: claims)
             }
         } catch {
@@ -102,6 +103,10 @@ extension NodeAgent {
         for container in spec.initContainers + spec.containers {
             _ = try? await sources(object, for: container)
         }
+    }
+
+    private func hasSandbox(_ uid: String) async -> Bool {
+        await runtime.listPodSandboxes().contains { $0.id == uid && $0.isReady }
     }
 
     private func currentTokens(of pod: Object) async throws(RuntimeError) -> [JSON: String] {
