@@ -223,6 +223,11 @@ public final class CRIRuntime: ContainerRuntime {
     }
 
     private func adopt() async throws {
+        let dead: [String] = try await client.sandboxes(labels: [:])
+            .filter { $0.state != .sandboxReady }.map(\.id)
+        do { try await onThread { try Attachments.removeTorn(of: Set(dead)) } } catch {
+            log.warning("cannot check the CNI records of ended sandboxes: \(error)")
+        }
         let found: [CRIPodSandbox] = try await client.sandboxes(labels: mapping.selector())
         for sandbox in found.sorted(by: { $0.metadata.attempt < $1.metadata.attempt }) {
             _ = try await remember(

@@ -2,11 +2,11 @@ import AgentCore
 import Basics
 import Documents
 import Glibc
-import Host
+package import Host
 import KernelState
 
 /// What CNI plugins have set up for the sandboxes on one bridge, from the runtime's own records.
-struct Attachments: Sendable {
+package struct Attachments: Sendable {
     struct Sandbox: Sendable {
         let id: String
         /// The host's end of its link.
@@ -24,6 +24,20 @@ struct Attachments: Sendable {
     private let known: Locked<[String: Sandbox]> = Locked([:])
 
     init(bridge: String) { self.bridge = bridge }
+
+    /// Removes what a power cut has left of the records of these dead sandboxes, on any network.
+    /// The runtime does not sync them, and cannot stop a sandbox whose record is torn. Blocking.
+    package static func removeTorn(of sandboxes: Set<String>) throws(FileError) {
+        for folder in folders where !sandboxes.isEmpty {
+            // A name is that of the network, the sandbox's id and the interface.
+            for name in try Files.entriesIfPresent(folder)
+            where name.split(separator: "-").contains(where: { sandboxes.contains(String($0)) }) {
+                let path: String = "\(folder)/\(name)"
+                guard let text: String = try Files.readTextIfPresent(path) else { continue }
+                if (try? JSON.parse(Bytes(text.utf8))) == nil { Files.remove(path) }
+            }
+        }
+    }
 
     /// A sandbox that has ended may still be listed, but its link is gone. Blocking.
     func read() throws -> [Sandbox] {
