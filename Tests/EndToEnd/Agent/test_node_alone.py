@@ -29,7 +29,8 @@ VISIT = """while :; do
 echo $(for name in web private; do timeout 2 wget -qO- http://$name/; done) >>/out/seen; sleep 1
 done"""
 # Adds a line for each run, and ends when it is told to.
-WORK = "echo >>/out/$HOSTNAME; until test -e /out/end; do sleep 0.1; done"
+WORK = """echo >>/out/$HOSTNAME; until test -e /out/end; do sleep 0.1; done
+echo done >/own/$HOSTNAME"""
 # ext4's request to stop at once, and its flag for writing nothing more to the journal.
 SHUT_DOWN, NO_FLUSH = 0x8004587D, 2
 
@@ -69,12 +70,13 @@ class PowerCut(unittest.TestCase):
             **common, "capacity": size, "hostPath": {"path": str(out)}})
         server.create("PersistentVolumeClaim", "out", {
             **common, "volumeName": "out", "resources": {"requests": size}})
-        mounts = [mount("out", "/out")]
+        mounts = [mount("out", "/out"), mount("own", "/own")]
+        own = {"name": "own", "hostPath": {"path": "/var/lib/own", "type": "DirectoryOrCreate"}}
         names = {"again": "OnFailure", "once": "Never"}
         for name, policy in names.items():
             server.create("Pod", name, {
                 "nodeName": "node", "restartPolicy": policy,
-                "volumes": [{"name": "out", "persistentVolumeClaim": {"claimName": "out"}}],
+                "volumes": [{"name": "out", "persistentVolumeClaim": {"claimName": "out"}}, own],
                 "initContainers": [container("echo >>/out/$HOSTNAME", "init", volumeMounts=mounts)],
                 "containers": [container(WORK, volumeMounts=mounts)]})
 
@@ -100,6 +102,9 @@ class PowerCut(unittest.TestCase):
         wait_for("the results", lambda: phases() <= {"Succeeded", "Failed"}, seconds=90)
         self.assertEqual([(out / name).read_text() for name in names], ["\n\n"] * 2)
         self.assertEqual(phases(), {"Succeeded"})
+        if runtime == "containerd":
+            self.assertEqual([(home / "lib/own" / name).read_text() for name in names],
+                             ["done\n"] * 2)
 
 
 class NodeAlone(unittest.TestCase):
@@ -224,6 +229,11 @@ class NodeAlone(unittest.TestCase):
         server.stop()
         server.connect(True)
         node.reboot()
+        # containerd does not sync these, so a power cut can leave them empty.
+        records = list(node.data.parent.glob("cni/results/*"))
+        self.assertTrue(records)
+        for record in records:
+            record.write_text("")
         node.start()
         until("a third start", lambda: len(lines("web")) == 3)
         check()

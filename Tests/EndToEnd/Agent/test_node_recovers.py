@@ -1,13 +1,17 @@
-"""A node gets over a disk full of old images, a pull that stalls and a corrected clock."""
+"""A node gets over a disk full of old images, a pull that stalls, a corrected clock and the
+loss of its folder in /run."""
 
 import json
 import os
 import pathlib
+import re
+import shutil
 import socket
 import unittest
 
-from cluster import Cluster, run
+from cluster import MARTLET, Cluster, run
 from images import Image, Registry, require_containerd
+from network import require_isolated_root
 from pods import IDLE, PodTools, container, mount, pod
 from wrong_clock import clock_library
 
@@ -105,6 +109,62 @@ class Images(PodTools, unittest.TestCase):
         self.create(pod("next", container("echo ran", image="two.test/next:1")))
         self.assertEqual(self.output("next"), "ran\n")
         self.assertNotIn("Failed", self.events("next"))
+
+
+class Memory(PodTools, unittest.TestCase):
+    """What a node keeps in memory, and when that goes."""
+
+    def start(self, runtime):
+        self.others = set(pathlib.Path("/run/martlet").glob("host-*"))
+        self.cluster = Cluster(replicas=1, flags=[f"--runtime={runtime}"])
+        self.addCleanup(self.cluster.close)
+        self.cluster.up()
+        # This pod gets its token, but never a sandbox.
+        self.create(pod("first", container(IDLE)), pod(
+            "stuck", container(IDLE, volumeMounts=[mount("s", "/s")]),
+            volumes=[{"name": "s", "secret": {"secretName": "absent"}}]))
+        self.ready("first")
+        self.event("stuck", "FailedMount")
+        self.assertEqual((len(self.folders()), len(self.mounts("/volumes/"))), (1, 2))
+
+    def folders(self):
+        return set(pathlib.Path("/run/martlet").glob("host-*")) - self.others
+
+    def mounts(self, part):
+        return [line for line in pathlib.Path("/proc/self/mounts").read_text().splitlines()
+                if self.cluster.directory in line and part in line]
+
+    def test_it_outlasts_a_crash_and_a_removal_and_ends_with_a_stop(self):
+        require_containerd()
+        self.start("containerd")
+        version = self.cluster.get_json("node", "node-1")["status"]["nodeInfo"]
+        numbers = re.findall(r"\d+", version["containerRuntimeVersion"])[:3]
+        self.assertEqual({"volatile" in line for line in self.mounts("upperdir=")},
+                         {list(map(int, numbers)) >= [1, 7, 19]})
+        before = self.mounts("/volumes/"), self.main("first")["containerID"]
+        self.cluster.kill_everything()
+        self.cluster.up()
+        [folder] = self.folders()
+        shutil.rmtree(folder, ignore_errors=True)
+        self.create(pod("second", container("echo up"),
+                        automountServiceAccountToken=False))
+        self.assertEqual(self.output("second"), "up\n")
+        self.assertIn('"first"', (folder / "node-1/addresses.json").read_text())
+        self.assertEqual((self.mounts("/volumes/"), self.main("first")["containerID"]), before)
+        self.cluster.stop()
+        self.assertEqual((self.folders(), self.mounts("")), (set(), []))
+
+    def test_delete_removes_it_after_a_crash_even_without_the_settings(self):
+        require_isolated_root()
+        for is_damaged in False, True:
+            self.start("process")
+            self.cluster.kill_everything()
+            if is_damaged:
+                pathlib.Path(self.cluster.directory, "host.json").write_text("{")
+            run([MARTLET, "delete", "--yes", "--data-dir", self.cluster.directory],
+                env={**os.environ, "HOME": self.cluster.scratch})
+            self.assertEqual((self.folders(), self.mounts("")), (set(), []))
+            self.assertFalse(os.path.exists(self.cluster.directory))
 
 
 class Clock(PodTools, unittest.TestCase):

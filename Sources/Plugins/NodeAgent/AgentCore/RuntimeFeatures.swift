@@ -39,9 +39,8 @@ public struct RuntimeFeatures: Sendable, Hashable {
     public static func resolvesCDI(runtime: String, isConfigured: Bool) -> Bool {
         if runtime.hasPrefix("cri-o://") { return true }
         guard runtime.hasPrefix("containerd://") else { return false }
-        let numbers: [Int] = runtime.dropFirst("containerd://".count).drop { $0 == "v" }
-            .split(separator: ".").prefix(3).map { Int($0.prefix(while: \.isNumber)) ?? 0 }
-        return !numbers.lexicographicallyPrecedes(isConfigured ? [1, 7, 2] : [2])
+        return runtime.dropFirst("containerd://".count)
+            .isRelease(atLeast: isConfigured ? [1, 7, 2] : [2])
     }
 
     /// `IfPossible` must never fail a pod, so it applies only if every handler supports it.

@@ -1,6 +1,7 @@
 public import AgentCore
 import Basics
 import CRIClient
+import Host
 public import PodRuntime
 import Resources
 import Views
@@ -29,7 +30,13 @@ extension CRIRuntime {
             request.config.linux.securityContext.namespaceOptions.targetID = found.id
         }
         let directory: PodDirectory = host.pod(uid)
-        try await host.blocking("CreateContainerError") { try directory.prepare(container) }
+        try await host.blocking("CreateContainerError") { [daemon, version] in
+            try directory.prepare(container)
+            let isVolatile: Bool = VolatileOverlays.areUsed(
+                snapshotter: daemon?.files.snapshotter,
+                containerd: version.trimmingPrefix("containerd://"))
+            if isVolatile { try directory.markLastingWrites(of: container) }
+        }
         do throws(CRIError) {
             // An interrupted earlier try would still hold the name.
             for other in try await client.containers(labels: mapping.selector(pod: uid))
@@ -136,6 +143,20 @@ extension CRIRuntime {
         Int64(Int32(clamping: milliseconds.saturatingAdd(999) / 1000))
     }
 
+    /// A power cut must not take the output of a container that is known to have done its work.
+    private func syncVolumes(of container: RuntimeContainer) async {
+        let marker: String = host.pod(container.sandbox)
+            .syncMarker(container.name, attempt: container.attempt)
+        do {
+            let isMarked: Bool = try await host.blocking { Files.exists(marker) }
+            guard isMarked else { return }
+            try await VolatileOverlays.sync(host.directory)
+            try await host.blocking { Files.remove(marker) }
+        } catch {
+            log.warning("pod \(container.sandbox): cannot sync its volumes: \(error)")
+        }
+    }
+
     /// Reads a container's status from the runtime, and reports it once if it has ended.
     func refresh(_ id: String, isStoppedHere: Bool = false) async throws {
         var found: RuntimeContainer?
@@ -155,7 +176,10 @@ extension CRIRuntime {
             let container: RuntimeContainer = CRIMapping.container(status)
             let directory: PodDirectory = host.pod(container.sandbox)
             found = container
-            if container.hasEnded { found = try await host.blocking { directory.ended(container) } }
+            if container.hasEnded {
+                await syncVolumes(of: container)
+                found = try await host.blocking { directory.ended(container) }
+            }
         } catch let error as CRIError where error.cause == .notFound {
             found = state.value.containers[id]
             found?.state = .lost

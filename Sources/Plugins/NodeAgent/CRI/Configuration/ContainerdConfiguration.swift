@@ -21,7 +21,8 @@ struct ContainerdConfiguration: Sendable {
         self.files = files
         driver = CgroupDriver.choose(former: try Self.formerDriver(files))
         base = try TOMLSettings(text, file: files.config).using(driver)
-        fitted = DropIns.fitting(base, to: Self.defaults(of: program))
+        fitted = try DropIns.fitting(base, to: Self.defaults(of: program))
+            .merging(Self.overlaySettings(files, program: program))
         if let saved: String = try Files.readTextIfPresent(files.acceptedDropIns) {
             accepted = try DropIns.additions(
                 in: TOMLSettings(saved, file: files.acceptedDropIns), to: base)
@@ -43,6 +44,17 @@ struct ContainerdConfiguration: Sendable {
             let settings: TOMLSettings = try? TOMLSettings(text, file: "containerd config default")
         else { return TOMLSettings() }
         return settings
+    }
+
+    private static func overlaySettings(_ files: ContainerdFiles, program: String) throws
+        -> TOMLSettings
+    {
+        // It prints its name, its Go package and then its version.
+        let line: String = (try? HostProgram.output(program, ["--version"])) ?? ""
+        let version: Substring = line.split(separator: " ").dropFirst(2).first ?? ""
+        let isVolatile: Bool = VolatileOverlays.areUsed(
+            snapshotter: files.snapshotter, containerd: version)
+        return try TOMLSettings(isVolatile ? VolatileOverlays.settings : "", file: files.config)
     }
 
     /// Nil for a new node. Every release writes these files, so they also tell of a downgrade.

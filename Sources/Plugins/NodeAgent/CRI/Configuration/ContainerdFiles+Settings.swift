@@ -10,6 +10,8 @@ extension ContainerdFiles {
         version = 2
         root = \(JSON.string(root + "/data"))
         state = "\(run)/state"
+        # A shim writes a temporary file for each exec, and so for each run of an exec probe.
+        temp = "\(run)/tmp"
         required_plugins = ["io.containerd.grpc.v1.cri"]
         disabled_plugins = [
           "io.containerd.internal.v1.opt", "io.containerd.nri.v1.nri",

@@ -103,7 +103,10 @@ package enum BuiltInImages {
 
     private static func layOut(root: String) throws {
         let (program, applets) = try readBusybox()
-        for name in ["", "/bin", "/etc", "/home", "/root", "/tmp", "/usr", "/var"] {
+        // Mount points that the image lacks would be written to each sandbox's own layer.
+        for name in ["", "/bin", "/etc", "/home", "/root", "/tmp", "/usr", "/var"]
+            + ["/dev", "/proc", "/sys"]
+        {
             try Files.makeDirectories(root + name)
             Files.setMode(root + name, name == "/tmp" ? 0o1777 : 0o755)
         }
@@ -115,6 +118,7 @@ package enum BuiltInImages {
         let texts: [String: String] = [
             "passwd": "root:x:0:0::/root:/bin/sh\nnobody:x:65534:65534::/home:/bin/false\n",
             "group": "root:x:0:\nnobody:x:65534:\n", "nsswitch.conf": "hosts: files dns\n",
+            "resolv.conf": "",
         ]
         for (name, text) in texts {
             try Files.write(Bytes(text.utf8), to: "\(root)/etc/\(name)", mode: 0o644)

@@ -1,6 +1,5 @@
 import Basics
 import CNode
-import Documents
 package import Host
 import PluginParameters
 
@@ -82,13 +81,6 @@ package struct ContainerdFiles: Sendable {
         Files.remove(socketLink)
         let prefix = Self.isolatedRoot(above: Files.folder(of: root))
         try Files.symbolicLink(socketLink, to: prefix + socket)
-    }
-
-    /// Writes the CNI configuration. Returns whether it was missing or different. Blocking.
-    package func write(_ network: PodNetwork) throws(FileError) -> Bool {
-        let cni: JSON = network.cniConfiguration(
-            addressFolder: addressFolder, withPortmap: HostPortKeeper.needsPortmap)
-        return try Self.keep(cni.description, at: networks + "/10-martlet.conflist")
     }
 
     /// Makes a file hold the text. Returns whether it had to write. Blocking.

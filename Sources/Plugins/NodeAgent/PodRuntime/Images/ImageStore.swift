@@ -146,6 +146,12 @@ public struct ImageStore: Sendable {
     /// Loads a folder that holds an unpacked OCI or `docker save` archive. Links are followed.
     package func importFolder(_ path: String) async throws {
         _ = try await ctr(["import"] + snapshotterOption + localOption + ["-"], packing: path)
+        let version: String = try await client.version().runtimeVersion
+        guard VolatileOverlays.areUsed(snapshotter: snapshotter, containerd: version),
+            let layers: String = try await client.imageDirectory()
+        else { return }
+        // Only the `ctr` of containerd 2 could sync them itself.
+        try await VolatileOverlays.sync(layers)
     }
 
     /// The ids or digest names of the images that any container has, running or not.
