@@ -165,6 +165,7 @@ nav:
           - internals/node-gate.md
           - internals/controllers.md
           - internals/agent.md
+          - internals/disk-writes.md
           - internals/stalls.md
           - internals/why.md
           - internals/plans.md
