@@ -40,8 +40,11 @@ package struct DataDirectory: Codable, Sendable, Hashable {
 
     package func readLayout() throws(HostError) -> ClusterLayout { try layout(in: layoutFile) }
 
+    /// Leaves a file alone that has this content, so that a start needs no free space.
     package func write(_ layout: ClusterLayout) throws(HostError) {
-        try Files.save(layoutPath, layout.json.bytes() + [0x0a], mode: 0o600)
+        let content: Bytes = layout.json.bytes() + [0x0a]
+        guard (try? Files.read(layoutPath)) != content else { return }
+        try Files.save(layoutPath, content, mode: 0o600)
     }
 
     /// Changes the stored layout and returns it. An unchanged one is not written.
