@@ -28,9 +28,10 @@ final class RecordedReplica {
         let notices = Locked<[String]>([])
         settings.notice = { text in notices.withLock { $0.append(text) } }
         let opened = try ReplicaOpening(settings).open()
-        // A rebuild would hide that a commit was not atomic.
-        if let torn: String = notices.withLock({
-            $0.first { $0.contains(" is damaged (") && !$0.contains(Self.plantedDamage) }
+        // A repair would hide that a commit was not atomic, or that the log was not durable.
+        let repairs: [String] = [" is damaged (", "a new log begins", ", before the keyspace,"]
+        if let torn: String = notices.withLock({ $0 }).first(where: { notice in
+            repairs.contains { notice.contains($0) } && !notice.contains(Self.plantedDamage)
         }) {
             throw ReplicaFailure(nil, torn)
         }

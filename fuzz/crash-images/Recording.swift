@@ -48,6 +48,8 @@ struct Recording {
         case RECORDER_SYNC_RANGE:
             let start = Int(unsafe operation.offset)
             node(path).sync(start..<start + (unsafe operation.length))
+        // That is how a replica asks whether two folders are on one mount. It always fails.
+        case RECORDER_RENAME where path.hasSuffix("/."): break
         case RECORDER_RENAME:
             let target = unsafe String(cString: operation.target)
             let (parent, name) = parent(path)
@@ -88,11 +90,12 @@ struct Recording {
     var isInCommit: Bool { root.child("keyspace")?.child("data.mdb")?.dirty.isEmpty == false }
 
     /// Sectors of the log and of small files whose fate is open. Those of a commit are too many to
-    /// try them all, and the note of the applied entry is always open.
+    /// try them all, and the journal and the note of the applied entry are always open.
     func openSectors(_ node: DiskNode? = nil, name: String = "") -> Int {
         let node = node ?? root
         guard node.isDirectory else {
-            return ["data.mdb", "applied"].contains(name) ? 0 : node.dirty.count
+            return ["data.mdb", "applied"].contains(name) || name.hasSuffix(".journal")
+                ? 0 : node.dirty.count
         }
         var all = Choice(random: SeededRandom(seed: 0))
         return node.survivors(&all).reduce(0) { $0 + openSectors($1.node, name: $1.name) }

@@ -80,7 +80,8 @@ package struct RetentionService: Sendable {
     }
 
     private func measureRoom(_ status: StoreStatus) async -> StoreRoom {
-        var room = StoreRoom(status, disk: try? DiskSpace(at: directory))
+        let disks: [String] = ReplicaDirectory(directory).disks
+        var room = StoreRoom(status, disk: ReplicaDirectory.tightest(of: disks))
         room.snapshotBytes = snapshotBytes
         room.fileBytesMax = UInt64(clamping: fileBytesMax() ?? .max)
         guard room.diskShortage != nil else { return room }

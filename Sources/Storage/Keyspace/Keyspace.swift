@@ -82,6 +82,7 @@ public final class Keyspace: Sendable {
     /// Whether snapshots have to be of a format that release 0.7 reads.
     public let hasOlderPeers: Locked<Bool> = Locked(false)
     let appliedNote: Locked<AppliedNoteFile?> = Locked(nil)
+    let journal: Locked<Journal?> = Locked(nil)
 
     private init(
         _ directory: String, _ options: Options, _ environment: Environment, _ tables: Tables,
@@ -211,5 +212,6 @@ public final class Keyspace: Sendable {
         packer.stop()
         readers.close()
         appliedNote.withLock { $0 = nil }
+        journal.withLock { $0 = nil }
     }
 }

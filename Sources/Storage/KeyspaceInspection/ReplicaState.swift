@@ -20,7 +20,7 @@ final class ReplicaState {
     private var tail: (base: StoredState, entries: UncommittedTail)?
     /// The newest entry that the replica had applied at a read; nil before the first read.
     private var reached: UInt64?
-    /// Entries that the replica had applied, and that the log does not lead to.
+    /// Entries that the replica had applied, and that journal and log do not lead to.
     private(set) var missing: ClosedRange<UInt64>?
     /// The log is not read while the file alone has these revisions.
     var neededRevisions: ClosedRange<Int64>?
@@ -99,9 +99,14 @@ final class ReplicaState {
         }
         let entries = try UncommittedTail(over: file, of: environment)
         let note: AppliedNote? = try AppliedNote.read(directory: replica.keyspace)
+        try Journal.replay(
+            directory: replica.keyspace, after: file.state.appliedIndex,
+            term: file.state.appliedTerm
+        ) { batch throws(KeyspaceError) in try entries.apply(batch, over: file) }
         do {
             var replay = try LogReplay(
-                after: file.state.appliedIndex, membership: try file.blob(Keyspace.membershipName),
+                after: entries.stored.state.appliedIndex,
+                membership: try entries.view(over: file).blob(Keyspace.membershipName),
                 memberID: nil, note: note
             ) { batch throws(KeyspaceError) in try entries.apply(batch, over: file) }
             try replay.run(DirectoryLogFiles(path: replica.log, isReadOnly: true), clusterID: nil)

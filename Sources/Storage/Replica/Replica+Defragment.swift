@@ -29,7 +29,7 @@ extension Replica {
         let room: DiskClaim
         do throws(DiskShortage) {
             let reusable = UInt64(clamping: before.bytes - before.bytesInUse)
-            room = try DiskClaim(.defragment(reusable: reusable), replica: directory.path)
+            room = try directory.claim(.defragment(reusable: reusable), in: directory.keyspace)
             try room.take(UInt64(clamping: before.bytesInUse))
         } catch {
             return .failure(StoreError(.noSpace, "martlet: not defragmented: \(error)"))

@@ -62,6 +62,7 @@ extension Replica: MetricSource {
     }
 
     private var freeBytes: UInt64 {
-        (try? DiskSpace(at: configuration.directory))?.freeBytes ?? 0
+        ReplicaDirectory.tightest(of: ReplicaDirectory(configuration.directory).disks)?.freeBytes
+            ?? 0
     }
 }

@@ -11,6 +11,7 @@ import WriteAheadLog
 final class ReplicaShell: ReplicaEnvironment {
     private let settings: ReplicaSettings
     private let directory: ReplicaDirectory
+    private let disks: [String]
     private let shared: ReplicaShared
     private let logWriter: LogWriter
     private let transport: PeerTransport
@@ -26,7 +27,7 @@ final class ReplicaShell: ReplicaEnvironment {
     ) {
         settings = configuration.settings
         inPlaceBytesMax = configuration.inPlaceBytesMax
-        self.directory = directory
+        (self.directory, disks) = (directory, directory.disks)
         self.shared = shared
         self.logWriter = logWriter
         self.transport = transport
@@ -186,7 +187,7 @@ final class ReplicaShell: ReplicaEnvironment {
 
     func hasDirectory() -> Bool { FileSystem.exists(directory.identity) }
 
-    func diskSpace() -> DiskSpace? { try? DiskSpace(at: directory.path) }
+    func diskSpace() -> DiskSpace? { ReplicaDirectory.tightest(of: disks) }
 
     func defragment(_ keyspace: Keyspace) {
         let (settings, inbox) = (settings, shared.inbox)

@@ -13,14 +13,30 @@ extension ReplicaCore {
     func commitIfDue() throws(ReplicaFailure) {
         guard isStateKnown, snapshots.installing == nil else { return }
         let load: BufferLoad = keyspace.bufferLoad
+        // Only a commit makes the pages free that a compaction has emptied.
+        let isUrgent: Bool =
+            load.bytes > space.bufferBytesMax || load.endsCompaction && !cluster.alarms.isEmpty
         let milliseconds: UInt64 =
-            load.bytes > space.bufferBytesMax
-            ? settings.heartbeatMilliseconds : settings.commitMilliseconds
+            isUrgent ? settings.heartbeatMilliseconds : settings.commitMilliseconds
         guard commits.isDue(load, keyspace.bufferRules, milliseconds: milliseconds, now: now)
         else { return }
         commits.begin(at: now)
         keyspace.beginCommit()
         environment.finishCommit(of: keyspace)
+    }
+
+    /// The only voter has no peer to give back what its log loses.
+    var keepsJournal: Bool {
+        cluster.membership.voters.count == 1 && cluster.membership.allVoters == [memberID]
+    }
+
+    /// A change of members or alarms is kept as the keyspace sees it.
+    func addToJournal(_ batch: [AppliedEntry], _ entries: [Entry]) {
+        let payloads: [Bytes] = zip(batch, entries).map { applied, entry in
+            if case .membership = applied.command { return applied.command.encode() }
+            return entry.kind == .normal ? entry.payload : applied.command.encode()
+        }
+        keyspace.addToJournal(batch, payloads: payloads)
     }
 
     func committed(_ failure: ReplicaFailure?) throws(ReplicaFailure) {

@@ -120,17 +120,22 @@ extension ReplicaCore {
         }
         let termBefore: UInt64 = keyspace.appliedTerm
         let last: Entry = entries[entries.count - 1]
+        let keepsJournal: Bool = keepsJournal
+        if keepsJournal { addToJournal(batch, entries) }
         let results: [CommandResult]
         do throws(KeyspaceError) {
             results = try keyspace.apply(batch, pulse: pulse)
         } catch {
             throw ReplicaFailure(error)
         }
+        // All that was ever acknowledged precedes an entry of the present term.
+        if keepsJournal, last.term == raft?.term { keyspace.noteCaughtUp() }
         raft?.applied(last.index)
         // Whoever this round answers may look at the status before the round ends.
         if isStatusChanged { publishStatus() }
         if isMembershipChanged {
-            commits.hasNewMembers = true
+            // A start decides by the file's members whether peers can repair its files.
+            commits.isRequested = true
             connect()
             advanceMembers()
         }

@@ -139,6 +139,8 @@ public final class ReplicaCore {
         connect()
         try noteConflict()
         try advanceDivergence()
+        // After a power cut, the journal may lack what the start has applied from the log.
+        commits.isRequested = keepsJournal && !keyspace.bufferLoad.isEmpty
         // A replica alone has no leader to wait for, but perhaps the lease of one that has left.
         let hasNoRival = raft?.isOnlyVoter == true && !settings.hasReadLeases
         if hasNoRival || settings.campaignsAtOnce && startedEmpty { raft?.campaign() }
@@ -420,6 +422,7 @@ public final class ReplicaCore {
         try environment.stop()
         // Before the keyspace lets go of its file, which cannot be synced afterwards.
         if divergence == nil { try commitAtEnd() }
+        keyspace.noteLastEntry()
         keyspace.stop()
         publishStatus()
     }

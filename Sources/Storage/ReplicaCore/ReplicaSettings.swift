@@ -37,7 +37,7 @@ public struct ReplicaSettings: Sendable {
     /// replicas of a cluster.
     public var hasReadLeases = false
     /// The longest that an applied entry waits for the keyspace's file.
-    public var commitMilliseconds: UInt64 = 30_000
+    public var commitMilliseconds: UInt64 = 300_000
     /// The log is let go when it has grown by this much since the last time. Where that takes a
     /// snapshot file, it may grow by as much as there is data if that is more; with many small
     /// changes by a quarter of that.

@@ -43,11 +43,6 @@ public final class DiskClaim: Sendable {
         state = Locked(State(ledger: ledger))
     }
 
-    /// For work in the directory of a replica.
-    public convenience init(_ work: DiskWork, replica: String) throws(DiskShortage) {
-        try self.init(work, in: replica, host: HostDisks.directory(ofReplica: replica))
-    }
-
     /// Whether any step has been refused.
     public var wasRefused: Bool { state.withLock { $0.wasRefused } }
 

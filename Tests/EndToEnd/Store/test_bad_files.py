@@ -177,11 +177,12 @@ class BadFilesTests(unittest.TestCase):
                 shutil.copy(path, replica + "/log")
 
         log = "/spoilt/replica-1/log/0000000000000001.wal"
+        # In a copy, only the log's readable end shows that the keyspace has all writes.
         self.check([
-            ("a bit in the middle", lambda r, _: flip(newest(r), 60_000), 72, log, "at byte"),
+            ("a bit in the middle", lambda r, _: flip(newest(r), 60_000), None, log, "at byte"),
             ("cut in the middle", lambda r, _: cut(newest(r), 60_100), 72, log, "at byte"),
-            ("sectors exchanged", lambda r, _: swap(newest(r), 512, 40, 70), 72, log, "at byte"),
-            ("both headers", lambda r, _: [flip(newest(r), 40), flip(newest(r), 552)], 72, log),
+            ("sectors exchanged", lambda r, _: swap(newest(r), 512, 40, 70), None, log, "at byte"),
+            ("both headers", lambda r, _: [flip(newest(r), 40), flip(newest(r), 552)], None, log),
             ("one header", lambda r, _: flip(newest(r), 40), None),
             ("another cluster's", of_another, 71, log, "belongs to cluster"),
             ("no file", lambda r, _: os.remove(newest(r)), 72, "/log"),

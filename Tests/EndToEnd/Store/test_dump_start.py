@@ -114,10 +114,10 @@ class StartTests(unittest.TestCase):
         outcome, log = start["outcome"], pathlib.Path(servers.path("m0.log"))
         if outcome != "opens":
             self.assertTrue(code and start["reasons"] and start["remedy"], start)
-        # A rebuild replaces the whole folder.
-        witness = self.replica / "keyspace/witness"
-        with contextlib.suppress(FileNotFoundError):
-            witness.touch()
+        # A rebuild replaces the file, and leaves what else is in the folder.
+        file, witness = self.replica / "keyspace/data.mdb", self.replica / "keyspace/witness"
+        if had_file := file.exists():
+            os.link(file, witness)
         log.unlink()
         servers.start()
         if outcome == "refuses":
@@ -129,7 +129,8 @@ class StartTests(unittest.TestCase):
         else:
             self.assertIsNone(self.exit_code(), f"{start} {log.read_text()}")
             wait_for("all values", lambda: servers.values() == VALUES)
-            self.assertEqual(not witness.exists(), "rebuilt" in str(start["reasons"]), start)
+            is_kept = had_file and witness.samefile(file)
+            self.assertEqual(not is_kept, "rebuilt" in str(start["reasons"]), start)
         return outcome
 
     def test_an_only_member(self):
@@ -158,7 +159,7 @@ class StartTests(unittest.TestCase):
         self.assertEqual(self.verify(TMPDIR="/nonexistent")[0], 0)
         (self.replica / "log").rename(self.data / "aside")
         code, start = self.verify()
-        self.assertEqual((code, start["outcome"]), (1, "refuses"))
+        self.assertEqual((code, start["outcome"]), (1, "repairs"))
         servers.stop()
         (self.data / "aside").rename(self.replica / "log")
         (self.replica / "keyspace/boot").write_text("running another-boot\n")
@@ -167,10 +168,55 @@ class StartTests(unittest.TestCase):
         (self.replica / "keyspace").rename(self.data / "aside")
         (self.replica / "keyspace").symlink_to(self.data / "aside")
         self.assertEqual(self.verify()[0], 0)
-        (self.replica / "keyspace/boot").write_text("damaged\nby the test\n")
+        (self.data / "aside").rename(self.data / "unmounted")
         done = run([MARTLET, "dump", str(self.replica), "verify"], check=False)
         self.assertEqual(done.code, 1, done)
-        self.assertIn("a link or a mount point cannot be rebuilt", done.out)
+        self.assertIn("aside, which does not exist", done.out)
+
+    def test_the_log_of_a_killed_member_is_lost(self):
+        servers = self.fill(1)
+        servers.stop()
+        shutil.rmtree(self.replica / "log")
+        for place in self.replica, shutil.copytree(self.replica / "keyspace", self.data / "copy"):
+            saved = servers.path("saved-" + place.name)
+            run([MARTLET, "dump", str(place), "repair", saved, "--yes"])
+            keys = run([MARTLET, "dump", saved + "/repaired.snapshot", "export"]).out
+            self.assertEqual(len(keys.splitlines()), len(VALUES))
+        self.assertEqual(self.compare(), "repairs")
+
+    def mount(self, folder, size):
+        folder.mkdir()
+        run(["mount", "-t", "tmpfs", "-o", "size=" + size, "tmpfs", str(folder)])
+        self.addCleanup(run, ["umount", "-l", str(folder)])
+
+    @unittest.skipUnless(os.geteuid() == 0, "needs root to mount a small file system")
+    def test_a_keyspace_on_another_disk(self):
+        servers = self.fill(1)
+        servers.stop()
+        disk = self.data / "disk"
+        self.mount(disk, "32m")
+        shutil.copytree(self.replica / "keyspace", disk, dirs_exist_ok=True)
+        shutil.rmtree(self.replica / "keyspace")
+        (self.replica / "keyspace").symlink_to(disk)
+        (disk / "notes").write_text("mine")
+        (disk / "boot").write_text("damaged\nby the test\n")
+        servers.start()
+        wait_for("the values", lambda: servers.values() == VALUES)
+        self.assertEqual((disk / "notes").read_text(), "mine")
+        self.assertTrue((disk / "keyspace.damaged/data.mdb").exists())
+        (disk / "filler").write_bytes(bytes(shutil.disk_usage(disk).free - (1 << 20)))
+        wait_for("the alarm", lambda: "NOSPACE" in servers.etcdctl("alarm", "list").out)
+
+    @unittest.skipUnless(os.geteuid() == 0, "needs root to mount a small file system")
+    def test_a_start_on_a_full_disk(self):
+        servers = self.fill(1)
+        servers.kill(0, signal.SIGTERM)
+        kept = self.data.rename(servers.path("kept"))
+        self.mount(self.data, "32m")
+        shutil.copytree(kept, self.data, dirs_exist_ok=True)
+        (self.data / "filler").write_bytes(bytes(shutil.disk_usage(self.data).free))
+        servers.start()
+        self.assertIsNone(self.exit_code())
 
     def test_replicas_that_do_not_fit_the_layout(self):
         cluster = self.enterContext(contextlib.closing(Cluster(nodes=0)))

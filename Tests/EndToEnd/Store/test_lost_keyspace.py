@@ -3,6 +3,7 @@
 import contextlib
 import mmap
 import pathlib
+import shutil
 import signal
 import unittest
 
@@ -74,6 +75,12 @@ class LostKeyspaceTests(unittest.TestCase):
         self.assertIn("needle", repair.out + repair.err)
         keys = run([MARTLET, "dump", saved + "/repaired.snapshot", "keys", "latest/"]).out
         self.assertEqual([key for key in LATEST if key in keys], LATEST)
+        # A peer's folder beside it has what is lost.
+        (peer,) = pathlib.Path(self.members.data(2)).glob("replica-*")
+        shutil.copytree(peer, self.replica.with_name("replica-9"))
+        run([MARTLET, "dump", str(self.replica), "repair", saved + "-all", "--yes"])
+        found = run([MARTLET, "dump", saved + "-all/repaired.snapshot", "get", "needle"]).out
+        self.assertIn(NEEDLE, found)
 
 
 if __name__ == "__main__":

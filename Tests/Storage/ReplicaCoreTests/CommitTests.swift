@@ -168,6 +168,17 @@ import WriteAheadLog
         #expect(try keys(CoreFixture(in: scratch)) == [[1], [2], [3]])
     }
 
+    @Test func `A compaction brings a commit only if somebody waits for it`() throws {
+        let fixture = try CoreFixture(voters: 1)
+        let keyspace = try #require(fixture.environment.keyspace)
+        for command in [put(1), put(1), .compact(3)] { try fixture.step([fixture.write(command)]) }
+        try fixture.tick(4)
+        #expect(!keyspace.isCompacting && keyspace.committedState?.revision == 1)
+        keyspace.whenRemoved(to: 3) { _ in }
+        try fixture.tick()
+        #expect(keyspace.committedState == keyspace.state)
+    }
+
     @Test(arguments: [UInt64(1), 3])
     func `A log that has lost applied entries is noticed`(voters: UInt64) throws {
         let scratch = TemporaryDirectory()
@@ -182,6 +193,7 @@ import WriteAheadLog
         fixture.end()
         try scratch.write("replica-1/log/" + name, older)
         guard voters > 1 else {
+            try scratch.delete("replica-1/keyspace/1.journal")
             let failure = #expect(throws: ReplicaFailure.self) {
                 try CoreFixture(voters: 1, in: scratch)
             }

@@ -161,9 +161,10 @@ import WriteAheadLog
         if isOnlyCopy { try loseTheBase() }
         try alter("blob/seal") { _ in nil }
         if isClean { try KeyspaceMark.clean.write(directory: directory.keyspace) }
-        try scratch.write("keyspace/witness", [])
+        // A rebuild removes it.
+        try scratch.write("keyspace/1.journal", [])
         try expectAllWrites()
-        #expect(FileSystem.exists(directory.keyspace + "/witness") == (isClean || isOnlyCopy))
+        #expect(FileSystem.exists(directory.keyspace + "/1.journal") == (isClean || isOnlyCopy))
         #expect(!FileSystem.exists(directory.damagedKeyspace))
     }
 

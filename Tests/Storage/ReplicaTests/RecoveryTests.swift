@@ -222,6 +222,8 @@ import WriteAheadLog
         }
         cluster.adjust = { _ in }
         try cluster.write(0, "log/0000000000000001.wal", "MARTWAL nonsense")
+        // Nothing else says that the keyspace has all writes.
+        try FileSystem.remove(cluster.directory(0) + "/keyspace/applied")
         do throws(ReplicaFailure) {
             try cluster.start(0)
             Issue.record("started")
@@ -284,12 +286,18 @@ import WriteAheadLog
         try await cluster.end()
     }
 
-    @Test func aSingleReplicasDamageIsFinal() async throws {
+    @Test func aSingleReplicasDamageIsFinalUnlessItsKeyspaceHasTheEntries() async throws {
         let cluster = try TestCluster(1)
         try cluster.startAll()
         try await fill(cluster, 0, 60)
         cluster.stop(0)
         try damage(cluster, 0, at: 20_000)
+        try cluster.start(0)
+        #expect(try await cluster.mustGet(0, "last") == "60")
+        try await fill(cluster, 0, 60)
+        cluster.stop(0)
+        try damage(cluster, 0, at: 20_000)
+        try FileSystem.removeTree(cluster.directory(0) + "/keyspace")
         do throws(ReplicaFailure) {
             try cluster.start(0)
             Issue.record("started")

@@ -150,15 +150,21 @@ extension Simulation {
         replica.pausedUntil = 0
     }
 
-    /// The power fails: what was not synced may be lost or torn, and so may the note of the applied
-    /// entry.
+    /// The power fails: what was not synced may be lost or torn, and so may the journal and the
+    /// note of the applied entry.
     func cutPower(_ replica: SimulatedReplica) {
         if replica.issued != replica.durable { coverage.noteReached(.unsyncedCrash, times: 1) }
         end(replica)
         replica.files.crash(&random)
         tearKeyspace(replica)
+        let folder: String = replica.directory.keyspace
+        for name in (try? FileSystem.names(in: folder)) ?? [] where name.hasSuffix(".journal") {
+            let content: Bytes = (try? FileSystem.read(folder + "/" + name)) ?? []
+            let kept = Int(now % UInt64(content.count + 1))
+            FileSystem.leave(folder + "/" + name, Bytes(content[..<kept]))
+        }
         guard now.isMultiple(of: 2) else { return }
-        FileSystem.leave(replica.directory.keyspace + "/" + AppliedNote.fileName, [])
+        FileSystem.leave(folder + "/" + AppliedNote.fileName, [])
     }
 
     // MARK: After each round

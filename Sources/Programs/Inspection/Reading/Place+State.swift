@@ -102,10 +102,10 @@ extension Place {
     /// Writes what is intact of the keyspace or of the snapshot file into a new snapshot file.
     ///
     /// - Parameters:
-    ///   - other: one more snapshot file of the replica, in which to look for lost changes.
+    ///   - others: more snapshot files of the cluster, in which to look for lost changes.
     ///   - damaged: called with the damaged places of a snapshot file.
     func salvage(
-        to target: String, also other: String? = nil,
+        to target: String, also others: [String] = [],
         damaged: (SnapshotSurvey.Damage) -> Void = { _ in }
     ) throws -> Salvage {
         let now = WallTime.nowMilliseconds()
@@ -122,7 +122,7 @@ extension Place {
             return try scan.salvage(
                 try scan.verify(),
                 elsewhere: Source.files(in: path + "/snapshots", suffix: ".snapshot")
-                    + [other].compactMap { $0 },
+                    + others,
                 clusterID: log?.clusterID ?? 0, createdMilliseconds: now, to: target)
         }
     }

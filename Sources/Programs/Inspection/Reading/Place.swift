@@ -120,9 +120,7 @@ struct Place {
     private mutating func recognizeFolder() throws {
         let names: [String] = try Files.entries(path).sorted()
         let folder: String = path
-        let found: [String] =
-            names.filter { $0.hasPrefix("replica-") && UInt($0.dropFirst(8)) != nil }
-            .map { "\(folder)/\($0)" }.filter(Self.isReplica)
+        let found: [String] = try Self.replicas(in: folder)
         let databases: [String] = [path + "/member/snap/db", path + "/snap/db"]
         // etcd's log may be all that is left of a member.
         let lost: String? = ["/member", ""].first { Files.isDirectory("\(folder)\($0)/wal") }
@@ -148,6 +146,13 @@ struct Place {
                 "\(path) holds neither a replica nor snapshots"
                     + (isLog ? ": it is a replica's log; name the folder above it" : ""))
         }
+    }
+
+    /// The paths of the folders `replica-N`, by name.
+    static func replicas(in folder: String) throws -> [String] {
+        try Files.entries(folder).sorted()
+            .filter { $0.hasPrefix("replica-") && UInt($0.dropFirst(8)) != nil }
+            .map { "\(folder)/\($0)" }.filter(isReplica)
     }
 
     private static func isReplica(_ path: String) -> Bool {

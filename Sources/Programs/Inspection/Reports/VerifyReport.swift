@@ -101,14 +101,12 @@ struct VerifyReport {
     }
 
     private mutating func start(_ path: String, hasDamage: Bool) {
+        if let link = ReplicaDirectory(path).danglingLink {
+            return damage(link.path, nil, link.reason, held: "files of the replica")
+        }
         do {
             let report = StartReport(path: path, trial: try StartTrial(path), hasDamage: hasDamage)
             report.write(to: output)
-            if report.trial.outcome.kind != .opens,
-                let fault = DirectoryFault.preventingRebuild(of: path)
-            {
-                return damage(fault.path, nil, fault.reason, held: "the keyspace")
-            }
             // A cluster does not start its removed replicas.
             if report.trial.outcome.failure?.isRemoval == true, place.replicas.count > 1 { return }
             if report.isFault, !hasDamage { damaged += 1 }

@@ -24,10 +24,52 @@ struct StoreRescue {
 
     var isComplete: Bool { losses.isEmpty && salvage?.isComplete != false }
 
+    /// Whether `file` is a state that the cluster once had, with all of its history.
+    private var isExact: Bool { !place.isLive && (salvage == nil || isComplete) }
+
+    /// What a replica's own files lack, it takes from the other replicas in its folder.
+    ///
     /// - Parameter damaged: called with the damaged places of a snapshot file.
     init(_ place: Place, scratch: String, damaged: (SnapshotSurvey.Damage) -> Void) throws {
         let named: Place =
             try place.kind == .keyspace ? place.owner.map(Place.init) ?? place : place
+        let alone = Result { try Self(named, others: [], scratch + "/alone", damaged) }
+        var others: [StoreRescue] = []
+        if named.kind == .replica, (try? alone.get())?.isComplete != true {
+            for (number, path) in Self.siblings(of: named.path).enumerated() {
+                guard
+                    let other = try? Self(
+                        Place(path), others: [], "\(scratch)/\(number)", { _ in }),
+                    // The records of keys whose lease is lost have been rewritten.
+                    other.salvage?.lostLeases.isEmpty != false
+                else { continue }
+                Output.complain("also reading \(path)")
+                others.append(other)
+            }
+        }
+        self = try others.isEmpty ? alone.get() : Self(named, others: others, scratch, damaged)
+    }
+
+    /// The replicas in the same folder that have the same history.
+    private static func siblings(of path: String) -> [String] {
+        func cluster(of path: String) -> UInt64? {
+            let replica = ReplicaDirectory(path)
+            guard !replica.hasConflict, !Files.exists(replica.diverged) else { return nil }
+            return (try? replica.readIdentity())?.clusterID
+        }
+        guard let own: UInt64 = cluster(of: path) else { return [] }
+        // The replica may be named as ".", or be a link to another disk.
+        let named: String = path.hasSuffix(".") ? Files.resolved(path) ?? path : path
+        return ((try? Place.replicas(in: Files.folder(of: named))) ?? []).filter {
+            Files.identity($0) != Files.identity(path) && cluster(of: $0) == own
+        }
+    }
+
+    private init(
+        _ named: Place, others: [StoreRescue], _ scratch: String,
+        _ damaged: (SnapshotSurvey.Damage) -> Void
+    ) throws {
+        try Files.makeDirectories(scratch)
         let place: Place = try named.beforeGivingUp(in: scratch) ?? named
         (self.place, self.scratch) = (place, scratch)
         let intact: String = scratch + "/intact.snapshot"
@@ -38,15 +80,26 @@ struct StoreRescue {
         let found: Salvage? = try? first.get()
         guard place.kind == .replica else {
             (file, header, salvage) = (intact, try first.get().header, found)
+            if place.entries(after: header.index) != nil,
+                case let rebuild = Rebuild(place: place, keyspace: header, scratch: scratch),
+                let later: SnapshotHeader = try rebuild.run(sound: intact, lacking: found)
+            {
+                (file, header) = (rebuild.path, later)
+            }
             if let missing: ClosedRange<UInt64> = place.entries(after: header.index) {
                 losses.append(Self.loss(of: missing))
             }
             return
         }
         let log: ReplicaLog? = try? ReplicaLog.scan(place.path + "/log", .goOn)
-        let rebuild = Rebuild(place: place, log: log, keyspace: found?.header, scratch: scratch)
+        let rebuild = Rebuild(
+            place: place, log: log, keyspace: found?.header,
+            otherStates: others.filter(\.isExact).map(\.file), scratch: scratch)
         let isSound: Bool = found?.isComplete == true && (place.isLive || place.passesAudit)
-        let isNeeded: Bool = !isSound || rebuild.lastIndex > found?.header.index ?? 0
+        let index: UInt64 = found?.header.index ?? 0
+        let isNeeded: Bool =
+            !isSound || rebuild.lastIndex > index || place.entries(after: index) != nil
+            || !others.isEmpty
         let rebuilt: SnapshotHeader? =
             isNeeded ? try rebuild.run(sound: isSound ? intact : nil) : nil
         if let rebuilt, rebuilt.index >= found?.header.index ?? 0,
@@ -54,11 +107,10 @@ struct StoreRescue {
         {
             (file, header) = (rebuild.path, rebuilt)
         } else {
-            if rebuilt != nil {
-                first = .success(try place.salvage(to: intact, also: rebuild.path))
-            }
+            let copies: [String] = others.map(\.file) + (rebuilt == nil ? [] : [rebuild.path])
+            if !copies.isEmpty { first = .success(try place.salvage(to: intact, also: copies)) }
             (file, header, salvage) = (intact, try first.get().header, try first.get())
-            if rebuilt == nil, let salvage, rebuild.lastIndex > header.index,
+            if let salvage, rebuild.lastIndex > header.index,
                 let later: SnapshotHeader = try rebuild.run(sound: intact, lacking: salvage)
             {
                 (file, header) = (rebuild.path, later)
@@ -79,7 +131,10 @@ struct StoreRescue {
         let index: UInt64 = header.index
         unapplied = (log?.entries ?? []).filter { $0.index > index }
         let isRead: Bool = log?.scan?.isMissingNothing(ifApplied: index) == true
-        if log?.scan?.segments.isEmpty != false || log?.damage.isEmpty == false && !isRead {
+        let isLost: Bool =
+            log?.scan?.segments.isEmpty != false || log?.damage.isEmpty == false && !isRead
+        let applied: AppliedNote? = try? AppliedNote.read(directory: place.keyspacePath)
+        if isLost, applied?.isComplete != true || applied?.index ?? 0 > index {
             losses.append("any writes after entry \(index): the log is damaged or missing")
         } else if commit > index {
             losses.append(Self.loss(of: index + 1...commit))
@@ -169,9 +224,11 @@ extension Place {
 private struct Rebuild {
     let place: Place
     /// All that is readable, with gaps.
-    let log: ReplicaLog?
+    var log: ReplicaLog?
     /// What the keyspace says of itself, damaged or not.
     let keyspace: SnapshotHeader?
+    /// Snapshot files of other replicas.
+    var otherStates: [String] = []
     let scratch: String
 
     var path: String { scratch + "/rebuilt.snapshot" }
@@ -192,31 +249,55 @@ private struct Rebuild {
     ///   - lacking: what that file lacks. The log is applied up to an entry that may need it.
     func run(sound: String?, lacking: Salvage? = nil) throws -> SnapshotHeader? {
         let folder: String = scratch + "/rebuilt"
+        Files.remove(folder)
         let base: SnapshotHeader? = try restoreNewest(sound, into: folder)
         guard base != nil || log?.entries.first?.index == 1 else { return nil }
         try Files.makeDirectories(folder)
         let state = try Keyspace.open(directory: folder)
         defer { state.stop() }
-        let index: UInt64 = state.appliedIndex
-        let readable: [Entry] =
-            (try? ReplicaLog.scan(place.path + "/log", behind: index))?.entries ?? []
         let known: SnapshotHeader? = [base, keyspace].compactMap { $0 }.max { $0.index < $1.index }
         let limit: UInt64 = known.map(isOnlyVoter) == true ? .max : commit
-        let entries: [Entry] = zip((index + 1)..., readable.filter { $0.index > index })
-            .prefix { $0 == $1.index && $0 <= limit && lacking?.mayBeNeeded(by: $1) != true }
-            .map { $1 }
-        var replay = Replay(state, goal: .everything)
-        try replay.take(entries, from: place.path + "/log")
-        try replay.finish()
+        func apply(_ entries: [Entry]) throws {
+            var replay = Replay(state, goal: .everything)
+            let usable: [Entry] = entries.prefix { lacking?.mayBeNeeded(by: $0) != true }
+            try replay.take(usable, from: place.path + "/log")
+            try replay.finish()
+        }
+        try apply(logged(after: state.appliedIndex, through: limit))
+        // The journal may bridge damage, behind which the log goes on.
+        if case let copied = try journaled(after: state.state), !copied.isEmpty {
+            try apply(copied)
+            try apply(logged(after: state.appliedIndex, through: limit))
+        }
         let stream: SnapshotStream = try state.snapshot(
             clusterID: log?.clusterID ?? 0, createdMilliseconds: WallTime.nowMilliseconds())
         return try SnapshotFile.save(stream, to: path)
     }
 
+    private func logged(after index: UInt64, through limit: UInt64) -> [Entry] {
+        let readable: [Entry] =
+            (try? ReplicaLog.scan(place.path + "/log", behind: index))?.entries ?? []
+        return zip((index + 1)..., readable.filter { $0.index > index })
+            .prefix { $0 == $1.index && $0 <= limit }.map { $1 }
+    }
+
+    private func journaled(after state: Keyspace.State) throws -> [Entry] {
+        var entries: [Entry] = []
+        try Journal.replay(
+            directory: Files.folder(of: place.file), after: state.appliedIndex,
+            term: state.appliedTerm
+        ) { batch in
+            entries += batch.map {
+                Entry(term: $0.term, index: $0.index, payload: $0.command.encode())
+            }
+        }
+        return entries
+    }
+
     private func restoreNewest(_ sound: String?, into folder: String) throws -> SnapshotHeader? {
         let files: [String] =
             Source.files(in: place.path + "/snapshots", suffix: ".snapshot")
-            + [sound].compactMap { $0 }
+            + [sound].compactMap { $0 } + otherStates
         let states: [(path: String, index: UInt64)] = files.compactMap { path in
             (try? SnapshotFile.header(path)).map { (path, $0.index) }
         }

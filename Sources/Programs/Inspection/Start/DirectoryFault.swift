@@ -1,4 +1,3 @@
-import Glibc
 import HostFiles
 import ReplicaCore
 
@@ -25,17 +24,5 @@ struct DirectoryFault {
             return DirectoryFault(
                 path: path, reason: "it has the files of replica-\(other.number); move them there")
         }
-    }
-
-    /// A rebuild replaces the folder `keyspace`, which fails for a link or a mount point.
-    static func preventingRebuild(of replica: String) -> DirectoryFault? {
-        let path: String = ReplicaDirectory(replica).keyspace
-        var (outer, inner): (stat, stat) = (stat(), stat())
-        guard unsafe stat(replica, &outer) == 0, unsafe lstat(path, &inner) == 0,
-            inner.st_mode & S_IFMT == S_IFLNK || inner.st_dev != outer.st_dev
-        else { return nil }
-        return DirectoryFault(
-            path: path,
-            reason: "a link or a mount point cannot be rebuilt; move its files to a plain folder")
     }
 }

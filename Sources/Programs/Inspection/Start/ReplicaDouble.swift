@@ -26,9 +26,11 @@ struct ReplicaDouble {
             try makeKeyspace()
             // A start heeds the original where it would not heed a copy.
             if let note = try AppliedNote.read(directory: original.keyspace), note.isOriginal {
-                _ = try AppliedNoteFile(
+                let file = try AppliedNoteFile(
                     directory: copy.keyspace, index: note.index, term: note.term)
+                if note.isComplete { file.scope = .forGood }
             }
+            try link(Journal.suffix, from: original.keyspace, to: copy.keyspace)
         }
         if Files.exists(original.damagedKeyspace) {
             try Files.makeDirectories(copy.damagedKeyspace)

@@ -22,6 +22,8 @@ final class CompactionWaiters: Sendable {
         state = Locked(State(reached: reached))
     }
 
+    var isAwaited: Bool { state.withLock { !$0.waiters.isEmpty } }
+
     func wait(for revision: Int64, _ done: @escaping Completion) {
         let answer: Result<Void, StoreError>? = state.withLock { state in
             if state.isStopped { return .failure(.stopped) }

@@ -14,10 +14,25 @@ public struct AppliedNote: Sendable, Hashable {
     /// A read can overlap a store of the running replica.
     private static let readsMax: Int = 3
 
+    /// For how long a note is known to be the last that was stored.
+    package enum Scope {
+        /// Until the machine goes down.
+        case thisBoot
+        /// The replica has stopped in order.
+        case forGood
+
+        private static let boot: UInt64? = Files.kernelText("/proc/sys/kernel/random/boot_id")
+            .map { 1 << 32 | UInt64(CRC32C.checksum(Bytes($0.utf8))) }
+
+        fileprivate var word: UInt64? { self == .thisBoot ? Self.boot : 1 }
+    }
+
     public var index: UInt64
     public var term: UInt64
     /// False in a copy of the directory, whose log may have been copied before the note.
     public var isOriginal: Bool
+    /// Whether the replica, as the only voter, has certainly acknowledged no later entry.
+    public var isComplete: Bool
 
     /// Nil if the keyspace's directory has no note that makes sense.
     public static func read(directory: String) throws(KeyspaceError) -> AppliedNote? {
@@ -27,14 +42,17 @@ public struct AppliedNote: Sendable, Hashable {
                 return nil
             }
             let words: [UInt64] = unsafe content.withUnsafeBytes { raw in
-                (0..<3).map { unsafe raw.loadUnaligned(fromByteOffset: 8 * $0, as: UInt64.self) }
+                (0..<4).map { unsafe raw.loadUnaligned(fromByteOffset: 8 * $0, as: UInt64.self) }
             }
             var status = stat()
-            guard content[24..<28].littleEndianWords[0] == CRC32C.checksum(content[..<24]),
+            guard content[32..<36].littleEndianWords[0] == CRC32C.checksum(content[..<32]),
                 unsafe stat(path, &status) == 0
             else { continue }
+            let isOriginal: Bool = words[2] == UInt64(status.st_ino)
+            let isInScope: Bool = [Scope.thisBoot, .forGood].contains { $0.word == words[3] }
             return AppliedNote(
-                index: words[0], term: words[1], isOriginal: words[2] == UInt64(status.st_ino))
+                index: words[0], term: words[1], isOriginal: isOriginal,
+                isComplete: isOriginal && isInScope)
         }
         return nil
     }
@@ -45,6 +63,11 @@ public struct AppliedNote: Sendable, Hashable {
     private let descriptor: Int32
     private let inode: UInt64
     private let map: UnsafeMutableRawPointer
+    private var entry: (index: UInt64, term: UInt64) = (0, 0)
+    /// Nil while the note makes no claim to be complete.
+    package var scope: AppliedNote.Scope? {
+        didSet { if scope != oldValue { store(index: entry.index, term: entry.term) } }
+    }
 
     /// Replaces any earlier note, durably.
     package init(directory: String, index: UInt64, term: UInt64) throws(KeyspaceError) {
@@ -76,7 +99,8 @@ public struct AppliedNote: Sendable, Hashable {
     }
 
     func store(index: UInt64, term: UInt64) {
-        unsafe withUnsafeBytes(of: (index, term, inode)) { words in
+        entry = (index, term)
+        unsafe withUnsafeBytes(of: (index, term, inode, scope?.word ?? 0)) { words in
             let checksum: UInt32 = unsafe CRC32C.checksum(words)
             unsafe UnsafeMutableRawBufferPointer(start: map, count: words.count)
                 .copyMemory(from: words)

@@ -24,9 +24,11 @@ public struct BufferLoad: Sendable {
     public var bytes: Int = 0
     /// That of the changes which a commit has taken, and has not finished writing.
     public var committingBytes: Int = 0
-    /// Whether something else than its size calls for a commit: a compaction has ended, or reads
-    /// have spent as long on deleted keys as a commit takes.
+    /// Whether something else than its size calls for a commit: somebody waits for a compaction
+    /// that has ended, or reads have spent as long on deleted keys as a commit takes.
     public var isPressing: Bool = false
+    /// Whether a compaction has ended since the last commit began.
+    public var endsCompaction: Bool = false
 
     public var isEmpty: Bool { bytes == 0 && committingBytes == 0 }
 }

@@ -67,9 +67,8 @@ final class BufferedFile: Sendable {
     var load: BufferLoad {
         shared.withLock { shared in
             var load: BufferLoad = shared.load
-            load.isPressing =
-                shared.newest.compactDone > shared.frozen.compactDone
-                || shared.layers.newest.skippedKeys > Self.skippedKeysMax
+            load.endsCompaction = shared.newest.compactDone > shared.frozen.compactDone
+            load.isPressing = shared.layers.newest.skippedKeys > Self.skippedKeysMax
             return load
         }
     }

@@ -123,13 +123,25 @@ public enum SnapshotFile {
     }
 }
 
-extension Files {
-    /// Removes a keyspace directory's files and the directory, if they exist.
-    static func removeKeyspace(_ directory: String) throws(KeyspaceError) {
-        for name in [
-            Keyspace.fileName, "lock.mdb", AppliedNote.fileName, KeyspaceMark.fileName,
+extension Keyspace {
+    /// The names of a keyspace's own files in a directory, sorted. Anything else is the user's.
+    package static func fileNames(in directory: String) throws(KeyspaceError) -> [String] {
+        let fixed: [String] = [
+            fileName, "lock.mdb", AppliedNote.fileName, KeyspaceMark.fileName,
             KeyspaceMark.fileName + ".new",
-        ] {
+        ]
+        let names: [String]
+        do { names = try Files.entriesIfPresent(directory) } catch { throw KeyspaceError(error) }
+        return names.filter { fixed.contains($0) || Journal.firstIndex(ofFile: $0) != nil }.sorted()
+    }
+}
+
+extension Files {
+    /// Removes a keyspace directory's files and the directory, if they exist. Of a link, it removes
+    /// only the link.
+    static func removeKeyspace(_ directory: String) throws(KeyspaceError) {
+        guard linkTarget(directory) == nil else { return try unlinkIfPresent(directory) }
+        for name in try Keyspace.fileNames(in: directory) {
             try unlinkIfPresent(directory + "/" + name)
         }
         guard unsafe rmdir(directory) == 0 || errno == ENOENT else {

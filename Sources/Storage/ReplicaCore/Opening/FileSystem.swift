@@ -37,8 +37,9 @@ public enum FileSystem {
         throw failure("cannot remove", path)
     }
 
-    /// A directory of files, or nothing.
+    /// A directory of files, or nothing. Of a link, it removes only the link.
     public static func removeTree(_ path: String) throws(ReplicaFailure) {
+        guard Files.linkTarget(path) == nil else { return try remove(path) }
         for name in try names(in: path) { try remove(path + "/" + name) }
         if unsafe rmdir(path) == 0 || errno == ENOENT { return }
         throw failure("cannot remove", path)
@@ -46,6 +47,12 @@ public enum FileSystem {
 
     public static func rename(_ old: String, _ new: String) throws(ReplicaFailure) {
         guard unsafe Glibc.rename(old, new) == 0 else { throw failure("cannot rename", old) }
+    }
+
+    /// Whether two folders are on different mounts, so that no file can be renamed between them.
+    /// The kernel checks that before it refuses the name `.`, so nothing is changed.
+    static func isAcrossMounts(_ one: String, _ other: String) -> Bool {
+        unsafe Glibc.rename(one + "/.", other + "/.") != 0 && errno == EXDEV
     }
 
     /// nil if there is no such file. For small files.

@@ -48,11 +48,7 @@ package struct LogReplay {
         try self.init(
             after: keyspace.appliedIndex, membership: try keyspace.meta(Keyspace.membershipName),
             memberID: memberID, note: note
-        ) { batch throws(KeyspaceError) in
-            _ = try keyspace.apply(batch)
-            // Or the file would outgrow the one that it replaces by the size of the log.
-            try keyspace.makeDeltas()
-        }
+        ) { batch throws(KeyspaceError) in try keyspace.applyAtStart(batch) }
     }
 
     /// Reads the log's files, and changes none of them.
@@ -161,5 +157,13 @@ package struct LogReplay {
             }
         }
         return cluster.map { .membership($0.encoded()) }
+    }
+}
+
+extension Keyspace {
+    func applyAtStart(_ batch: [AppliedEntry]) throws(KeyspaceError) {
+        _ = try apply(batch)
+        // Or the file would outgrow the one that it replaces by the size of the log.
+        try makeDeltas()
     }
 }

@@ -1,6 +1,7 @@
 import Basics
 public import Disks
 import Glibc
+import Host
 public import Keyspace
 
 /// The keyspace of a directory, changed as a whole.
@@ -11,7 +12,7 @@ extension ReplicaDirectory {
         of keyspace: Keyspace, clusterID: UInt64, written: ChunkedFile.Progress = { _ in }
     ) throws(KeyspaceError) -> SnapshotHeader {
         let room: DiskClaim
-        do throws(DiskShortage) { room = try DiskClaim(.logSnapshot, replica: path) } catch {
+        do throws(DiskShortage) { room = try claim(.logSnapshot, in: snapshots) } catch {
             throw KeyspaceError(.noSpace, error.description)
         }
         defer { room.release() }
@@ -53,13 +54,10 @@ extension ReplicaDirectory {
             if !FileSystem.exists(prepared) {
                 try SnapshotFile.restore(file, into: prepared, options: options)
             }
-            if FileSystem.exists(diverged), FileSystem.exists(keyspace), hasRoomForTwo {
-                try FileSystem.removeTree(damagedKeyspace)
-                try FileSystem.rename(keyspace, damagedKeyspace)
+            if FileSystem.exists(diverged), FileSystem.exists(keyspaceFile), hasRoomForTwo {
+                try setKeyspaceAside()
             }
-            try FileSystem.removeTree(keyspace)
-            try FileSystem.rename(prepared, keyspace)
-            try FileSystem.syncDirectory(path)
+            try installKeyspace(from: prepared)
             try FileSystem.remove(diverged)
             // Syncs that removal: after a power cut the state must not pass for the wrong one.
             try write(identity)
@@ -71,10 +69,49 @@ extension ReplicaDirectory {
         }
     }
 
+    var keyspaceFile: String { keyspace + "/" + Keyspace.fileName }
+
+    /// Leaves the folder and whatever else is in it, because it may be a link or a mount point.
+    func removeKeyspace() throws { try Self.removeKeyspace(in: keyspace) }
+
+    /// Moves the keyspace to `damagedKeyspace`, in the place of the one before.
+    func setKeyspaceAside() throws {
+        let target: String = damagedKeyspace
+        if Files.linkTarget(target) != nil { try FileSystem.remove(target) }
+        try Self.moveKeyspace(from: keyspace, to: target)
+        try FileSystem.syncDirectory(keyspace)
+    }
+
+    /// Replaces the keyspace by the one in a folder of `besideKeyspace`, and removes that folder.
+    func installKeyspace(from folder: String) throws {
+        try Self.moveKeyspace(from: folder, to: keyspace)
+        try FileSystem.removeTree(folder)
+    }
+
+    private static func removeKeyspace(in folder: String) throws {
+        let names: [String] = try Keyspace.fileNames(in: folder)
+        for name in names { try FileSystem.remove(folder + "/" + name) }
+        // No power cut may bring a mark or a journal back beside another keyspace's file.
+        if !names.isEmpty { try FileSystem.syncDirectory(folder) }
+    }
+
+    /// The mark goes last: a file that has served is never found in `source` without it.
+    private static func moveKeyspace(from source: String, to target: String) throws {
+        try FileSystem.makeDirectory(target)
+        try FileSystem.syncDirectory(Files.folder(of: target))
+        try removeKeyspace(in: target)
+        let names: [String] = try Keyspace.fileNames(in: source)
+        for isMark in [false, true] {
+            let group: [String] = names.filter { ($0 == KeyspaceMark.fileName) == isMark }
+            for name in group { try FileSystem.rename(source + "/" + name, target + "/" + name) }
+            if !group.isEmpty { try FileSystem.syncDirectory(target) }
+        }
+    }
+
     /// Opens the keyspace with a buffer that fits into what its disk keeps in reserve.
     func openKeyspace(_ options: Keyspace.Options) throws(KeyspaceError) -> Keyspace {
         var options: Keyspace.Options = options
-        if let disk = try? DiskSpace(at: path), disk.totalBytes > 0 {
+        if let disk = try? DiskSpace(at: keyspace), disk.totalBytes > 0 {
             let limit = Int(SpaceLimits(totalBytes: disk.totalBytes).lastBytes)
             options.buffer.commitBytes = min(options.buffer.commitBytes, limit)
         }
@@ -84,8 +121,8 @@ extension ReplicaDirectory {
     /// Whether a second keyspace file would leave room for a snapshot of it.
     var hasRoomForTwo: Bool {
         var status = stat()
-        guard unsafe stat(keyspace + "/" + Keyspace.fileName, &status) == 0,
-            let disk = try? DiskSpace(at: path)
+        guard unsafe stat(keyspaceFile, &status) == 0,
+            let disk = try? DiskSpace(at: keyspace)
         else { return true }
         return disk.freeBytes / 512 / 2 > status.st_blocks
     }
@@ -96,7 +133,7 @@ extension ReplicaDirectory {
         guard var damage = failure.damage else { return failure }
         var failure = failure
         // An entry that fails its checksum knows its table and key, not its file.
-        let file = keyspace + "/" + Keyspace.fileName
+        let file: String = keyspaceFile
         if !damage.contains(file) {
             damage = "\(file): \(damage)"
             failure.description = "\(file): \(failure.description)"

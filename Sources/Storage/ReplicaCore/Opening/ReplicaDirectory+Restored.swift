@@ -61,7 +61,9 @@ extension ReplicaDirectory {
         let members: [ReplicaMember] = try restoredMembers()
         try FileSystem.rename(seedFile(), restoredSnapshot)
         try FileSystem.syncDirectory(path)
-        for folder in [log, keyspace, snapshots] { try FileSystem.removeTree(folder) }
+        for file in try logFiles() + snapshotIndexes().map(snapshot(index:)) {
+            try FileSystem.remove(file)
+        }
         try ReplicaOpening.seed(
             directory: path, snapshot: restoredSnapshot, clusterID: clusterID, name: name,
             members: members)

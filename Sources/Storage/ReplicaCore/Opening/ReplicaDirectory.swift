@@ -1,5 +1,6 @@
 import Basics
 import Glibc
+import Host
 import LMDB
 
 /// Where things lie in a replica's directory: docs/internals/formats/replica-directory.md.
@@ -14,9 +15,11 @@ public struct ReplicaDirectory: Sendable {
     public var keyspace: String { path + "/keyspace" }
     public var snapshots: String { path + "/snapshots" }
     /// A keyspace in the making: it takes the place of `keyspace` when it is whole.
-    public var keyspaceInMaking: String { path + "/keyspace.new" }
+    public var keyspaceInMaking: String { besideKeyspace + "/keyspace.new" }
     /// A keyspace that was found to be damaged, kept for repair until the next one is.
-    public var damagedKeyspace: String { path + "/keyspace.damaged" }
+    public var damagedKeyspace: String { besideKeyspace + "/keyspace.damaged" }
+    /// Holds the other keyspaces, whose files are exchanged with those in `keyspace` by renames.
+    var besideKeyspace: String { disk(of: keyspace) }
     public var identity: String { path + "/member" }
     /// The members that the cluster began with: where the log begins with entry 1, entries are
     /// applied from these on.
@@ -58,22 +61,23 @@ public struct ReplicaDirectory: Sendable {
 
     /// The keyspace that is being built of it. With the highest index, only a start removes it.
     func keyspaceBuilt(attempt: Int) -> String {
-        path + "/keyspace-" + ReplicaDirectory.digits(.max) + ".\(attempt).new"
+        besideKeyspace + "/keyspace-" + ReplicaDirectory.digits(.max) + ".\(attempt).new"
     }
 
     /// A keyspace made of the snapshot of this entry, until it takes the place of `keyspace`.
     public func keyspacePrepared(index: UInt64) -> String {
-        path + "/keyspace-" + ReplicaDirectory.digits(index) + ".new"
+        besideKeyspace + "/keyspace-" + ReplicaDirectory.digits(index) + ".new"
     }
 
     /// Removes keyspaces that were made of snapshots up to this entry and never used.
     public func removePrepared(through index: UInt64) throws(ReplicaFailure) {
-        for name in try FileSystem.names(in: path)
+        let folder: String = besideKeyspace
+        for name in try FileSystem.names(in: folder)
         where name.hasPrefix("keyspace-") && name.hasSuffix(".new") {
             guard let of = UInt64(name.dropFirst(9).prefix(16), radix: 16), of <= index else {
                 continue
             }
-            try FileSystem.removeTree(path + "/" + name)
+            try FileSystem.removeTree(folder + "/" + name)
         }
     }
 
@@ -82,19 +86,39 @@ public struct ReplicaDirectory: Sendable {
         return String(repeating: "0", count: 16 - digits.count) + digits
     }
 
+    /// A link that leads nowhere is no lost folder: its disk may only be unmounted.
+    package var danglingLink: (path: String, reason: String)? {
+        for folder in [path, log, keyspace, snapshots] {
+            guard let target = Files.linkTarget(folder), !Files.exists(folder) else { continue }
+            return (
+                folder,
+                "it is a link to \(target), which does not exist; mount that disk, or remove the"
+                    + " link if the files are lost"
+            )
+        }
+        return nil
+    }
+
     /// Makes what is missing, and removes what a crash left half made.
     public func prepare() throws(ReplicaFailure) {
+        if let link = danglingLink { throw ReplicaFailure(nil, "\(link.path): \(link.reason)") }
         for folder in [path, log, snapshots] { try FileSystem.makeDirectory(folder) }
         CopyOnWrite.disable(in: log)
         // What was received of a snapshot is kept: the next transfer goes on behind it.
         for name in try FileSystem.names(in: snapshots)
-        where !name.hasSuffix(".snapshot") && !name.hasSuffix(".incoming") {
+        where name.hasSuffix(".new") || name.hasSuffix(".spool") {
             try FileSystem.remove(snapshots + "/" + name)
         }
         try removePrepared(through: .max)
         try FileSystem.removeTree(keyspaceInMaking)
         try FileSystem.syncDirectory(path)
-        SharedBlocks.unshare(try FileSystem.names(in: log).map { log + "/" + $0 })
+        SharedBlocks.unshare(try logFiles())
+    }
+
+    /// The paths of the log's segments and spares.
+    func logFiles() throws(ReplicaFailure) -> [String] {
+        try FileSystem.names(in: log).filter { $0.hasSuffix(".wal") || $0.hasSuffix(".spare") }
+            .map { log + "/" + $0 }
     }
 
     /// A start after this one says at once that the replica was removed. Without the mark, on a

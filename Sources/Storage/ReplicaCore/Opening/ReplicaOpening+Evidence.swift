@@ -54,7 +54,7 @@ extension ReplicaOpening {
         }
     }
 
-    var keyspaceFile: String { directory.keyspace + "/" + Keyspace.fileName }
+    var keyspaceFile: String { directory.keyspaceFile }
 
     /// A file in doubt is used only if it is whole and nothing can replace it.
     private func openIfWhole(
@@ -100,9 +100,7 @@ extension ReplicaOpening {
                 "the keyspace file \(problem); it is removed to make room, and rebuilt from"
                     + " snapshot and log")
         }
-        try FileSystem.removeTree(directory.damagedKeyspace)
-        try FileSystem.rename(directory.keyspace, directory.damagedKeyspace)
-        try FileSystem.syncDirectory(directory.path)
+        try directory.setKeyspaceAside()
         noteRepair(
             "the keyspace file \(problem); it is kept in \(directory.damagedKeyspace), and rebuilt")
     }

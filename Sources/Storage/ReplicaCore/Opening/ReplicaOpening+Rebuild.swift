@@ -28,15 +28,14 @@ extension ReplicaOpening {
     /// From the newest snapshot file that is in order and fits the log, or from nothing.
     private func rebuild(_ note: AppliedNote?) throws(ReplicaFailure) -> State {
         do {
-            try FileSystem.removeTree(directory.keyspace)
+            try directory.removeKeyspace()
             for index in try directory.snapshotIndexes().reversed() {
                 // The log is opened behind a state that is there: what it does about damage of its
                 // own rests on that.
                 guard try restore(snapshot: index) else { continue }
-                try FileSystem.rename(directory.keyspaceInMaking, directory.keyspace)
-                try FileSystem.syncDirectory(directory.path)
+                try directory.installKeyspace(from: directory.keyspaceInMaking)
                 if let state = try replay(openKeyspace(isTrusted: false), note) { return state }
-                try FileSystem.removeTree(directory.keyspace)
+                try directory.removeKeyspace()
             }
             // Opening a log that begins later would only fill the memory with its entries.
             let span = try logSpan(behind: 0)
@@ -47,7 +46,7 @@ extension ReplicaOpening {
                 let keyspace = try openKeyspace(isTrusted: false)
                 _ = try members(keyspace)
                 if let state = try replay(keyspace, note) { return state }
-                try FileSystem.removeTree(directory.keyspace)
+                try directory.removeKeyspace()
             }
             return try beginAnew(skipping: skipped)
         } catch {

@@ -19,8 +19,8 @@ extension ReplicaOpening {
         try directory.prepare()
         do {
             let header = try SnapshotFile.restore(
-                snapshot, into: directory.keyspace,
-                membership: cluster.encoded())
+                snapshot, into: directory.keyspaceInMaking, membership: cluster.encoded())
+            try directory.installKeyspace(from: directory.keyspaceInMaking)
             try saveOwnSnapshot(directory, clusterID: clusterID)
             let (log, _) = try WriteAheadLog.open(
                 DirectoryLogFiles(path: directory.log), clusterID: clusterID)

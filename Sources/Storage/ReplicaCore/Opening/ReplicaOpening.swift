@@ -79,10 +79,17 @@ public struct ReplicaOpening {
     func openAsItIs(_ finding: KeyspaceAudit.Finding, _ note: AppliedNote?) throws -> State? {
         let keyspace = try openKeyspace(finding)
         do {
+            try replayJournal(onto: keyspace)
             let applied = keyspace.appliedIndex
             let hasPeers = try hasPeers(keyspace)
-            var (log, recovered) = try openLog(
-                applied: applied, keyspace.appliedTerm, hasPeers: hasPeers)
+            var log: WriteAheadLog
+            var recovered: RecoveredLog
+            do {
+                (log, recovered) = try openLog(
+                    applied: applied, keyspace.appliedTerm, hasPeers: hasPeers)
+            } catch let error as LogError where error.kind == .corrupt && !hasPeers {
+                return try replaceLog(damage: error, behind: keyspace, note)
+            }
             guard applied >= recovered.previousIndex else {
                 log.close()
                 return nil
@@ -96,11 +103,9 @@ public struct ReplicaOpening {
                 (index, term) = (note.index, note.term)
             }
             guard index > recovered.lastIndex else { return (log, recovered, keyspace) }
-            if index == applied, !hasPeers, recovered.lastIndex > 0,
-                recovered.hardState.term >= term
-            {
-                (log, recovered) = try advance(log, from: recovered.lastIndex, to: keyspace)
-                return (log, recovered, keyspace)
+            let isLikeCopy: Bool = recovered.lastIndex > 0 && recovered.hardState.term >= term
+            if index == applied, !hasPeers, try isLikeCopy || hasAllWrites(keyspace, note) {
+                return try advance(log, recovered, to: keyspace)
             }
             let failure = ReplicaFailure(
                 .corrupt,
@@ -132,21 +137,6 @@ public struct ReplicaOpening {
         guard !FileSystem.exists(directory.diverged) else { return nil }
         return try LogReplay(
             onto: keyspace, memberID: try directory.readIdentity()?.memberID ?? 0, note: note)
-    }
-
-    /// For the only voter, whose files were copied while it ran, the log first. The keyspace is
-    /// whole and has all that the log has.
-    private func advance(
-        _ log: WriteAheadLog, from last: UInt64, to keyspace: Keyspace
-    ) throws -> (log: WriteAheadLog, recovered: RecoveredLog) {
-        let saved = try directory.saveSnapshot(of: keyspace, clusterID: settings.clusterID)
-        try log.mark(SnapshotMark(index: saved.index, term: saved.term, isInstalled: true))
-        try log.sync()
-        log.close()
-        noteRepair(
-            "the log in \(directory.log) ends at entry \(last), before the keyspace, as in a copy"
-                + " of a running replica: going on from the keyspace's entry \(saved.index)")
-        return try openLog(applied: saved.index, saved.term, hasPeers: false)
     }
 
     /// For followers that are behind; without any the end of the log says it all.

@@ -19,6 +19,8 @@ public final class SnapshotIntake {
     private let directory: ReplicaDirectory
     private let path: String
     private let room: DiskClaim
+    /// The same claim, unless the keyspace is on another disk than the snapshots.
+    private let keyspaceRoom: DiskClaim
     private var descriptor: Int32
     private var hasBegun = false
     private var fileBytes: UInt64 = 0
@@ -31,7 +33,10 @@ public final class SnapshotIntake {
         self.directory = directory
         path = directory.incoming(from: peer)
         do throws(DiskShortage) {
-            room = try DiskClaim(.catchingUp, replica: directory.path)
+            room = try directory.claim(.catchingUp, in: directory.snapshots)
+            keyspaceRoom =
+                FileSystem.isAcrossMounts(directory.keyspace, directory.snapshots)
+                ? try directory.claim(.catchingUp, in: directory.keyspace) : room
         } catch {
             throw ReplicaFailure(nil, error.description)
         }
@@ -63,7 +68,7 @@ public final class SnapshotIntake {
     }
 
     /// Whether the transfer was given up because the disk has no room for it.
-    public var isOutOfRoom: Bool { room.wasRefused }
+    public var isOutOfRoom: Bool { room.wasRefused || keyspaceRoom.wasRefused }
 
     /// Where the sender goes on: at most where this file ends, and only with the same snapshot.
     public func begin(_ point: SnapshotResumePoint) throws(ReplicaFailure) {
@@ -101,7 +106,7 @@ public final class SnapshotIntake {
         guard hasBegun, descriptor >= 0, restore == nil else { return }
         restore = GrowingRestore(
             reading: descriptor, path: path, into: directory.keyspaceBuilt(attempt: ownAttempt()),
-            options: options, room: room)
+            options: options, room: keyspaceRoom)
         restore?.advance(to: fileBytes)
     }
 
@@ -160,7 +165,7 @@ public final class SnapshotIntake {
     public func finish(
         options: Keyspace.Options = Keyspace.Options()
     ) throws(ReplicaFailure) -> (path: String, header: SnapshotHeader) {
-        defer { room.release() }
+        defer { for claim in [room, keyspaceRoom] { claim.release() } }
         do throws(ReplicaFailure) {
             guard hasBegun else { throw ReplicaFailure(nil, "a snapshot's end before its begin") }
             // Under this name no later transfer can replace the file while it is checked.
@@ -193,7 +198,8 @@ public final class SnapshotIntake {
             if let restore {
                 header = try restore.finish()
             } else {
-                header = try SnapshotFile.restore(file, into: built, options: options, room: room)
+                header = try SnapshotFile.restore(
+                    file, into: built, options: options, room: keyspaceRoom)
             }
         } catch {
             throw ReplicaFailure(error)

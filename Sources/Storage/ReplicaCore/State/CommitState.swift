@@ -12,8 +12,8 @@ struct CommitState {
     var isLogWaiting: Bool = false
     /// The same holds for the commit that runs.
     private var releasesLog: Bool = false
-    /// The members have changed. A start decides by them whether peers can repair its files.
-    var hasNewMembers: Bool = false
+    /// The next commit is due at once.
+    var isRequested: Bool = false
     /// Of the entries that were applied since the last commit began. A start holds them in memory,
     /// however little they have changed.
     var tailBytes: Int = 0
@@ -27,14 +27,14 @@ struct CommitState {
     ) -> Bool {
         filledSince = load.bytes == 0 ? nil : filledSince ?? now
         guard runningSince == nil, now >= pausedUntil else { return false }
-        return isLogWaiting || hasNewMembers || load.isPressing || load.committingBytes > 0
+        return isLogWaiting || isRequested || load.isPressing || load.committingBytes > 0
             || max(load.bytes, tailBytes) >= rules.commitBytes
             || filledSince.map { now.milliseconds(since: $0) >= milliseconds } ?? false
     }
 
     mutating func begin(at now: MonotonicTime) {
         assert(runningSince == nil, "one commit runs at a time")
-        (runningSince, filledSince, hasNewMembers, tailBytes) = (now, nil, false, 0)
+        (runningSince, filledSince, isRequested, tailBytes) = (now, nil, false, 0)
         releasesLog = exchange(&isLogWaiting, with: false)
     }
 
