@@ -105,6 +105,10 @@ private final class TimedStream: HTTPServerStream {
         client.respond(status: status, headers: headers, body: body, trailers: trailers)
     }
 
+    func breakOff(trailers: HTTPHeaders) {
+        if close() { client.breakOff(trailers: trailers) }
+    }
+
     func reset() {
         _ = close()
         client.reset()

@@ -17,6 +17,8 @@ public final class GRPCServerStream: @unchecked Sendable {
     private let stream: any HTTPServerStream
     private let meter: GRPCCallMeter
     private let hasEnded = Atomic(false)
+    /// What the message lacks that `begin` has begun.
+    private let missingBytes: Atomic<Int> = Atomic(0)
     /// Who gets the client's messages. Not the service's receiver: an object to which there is a
     /// weak reference is dear to hand about.
     weak var loopCall: GRPCStreamReceiver?
@@ -76,10 +78,14 @@ public final class GRPCServerStream: @unchecked Sendable {
         buffer.writeGRPCPrefix(messageBytes)
         buffer.writeBytes(head)
         meter.sent(messageBytes: Int(messageBytes))
+        missingBytes.store(Int(messageBytes) - head.count, ordering: .relaxed)
         stream.send(buffer)
     }
 
-    package func send(part: ByteBuffer) { stream.send(part) }
+    package func send(part: ByteBuffer) {
+        missingBytes.wrappingSubtract(part.readableBytes, ordering: .relaxed)
+        stream.send(part)
+    }
 
     /// Runs `work` on the event loop, never before this returns; many calls cost one wake-up.
     package func later(_ work: @escaping @Sendable () -> Void) {
@@ -107,8 +113,12 @@ public final class GRPCServerStream: @unchecked Sendable {
         if !hasEnded.exchange(true, ordering: .relaxed) { meter.ended(code) }
     }
 
+    /// Within a message, gRPC clients see Unavailable instead of `status`.
     public func finish(_ status: GRPCStatus) {
         ended(status.code)
+        guard missingBytes.load(ordering: .relaxed) == 0 else {
+            return stream.breakOff(trailers: status.trailers)
+        }
         stream.end(trailers: status.trailers)
     }
 

@@ -31,6 +31,8 @@ extension HTTP2Connection {
             let dropped = stream.loopDropQueue()
             bufferedBytes -= dropped
             session?.submitReset(stream: stream.loopID, errorCode: errorCode)
+        case .breakOff:
+            breakOff()
         case .consumed(let count):
             let count = min(count, stream.loopUnconsumed)
             stream.loopUnconsumed -= count

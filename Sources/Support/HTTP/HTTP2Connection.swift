@@ -282,6 +282,16 @@ final class HTTP2Connection: ChannelInboundHandler, @unchecked Sendable {
         scheduleFlush()
     }
 
+    /// Go's gRPC makes Internal of a stream that ends within a message, whatever its trailers or
+    /// its reset say, but Unavailable of a closed connection. The other requests get a second.
+    func breakOff() {
+        assertOwner(eventLoop.inEventLoop)
+        if !exchange(&isDraining, with: true) {
+            session?.submitGoAway(because: "a message could not be completed")
+        }
+        eventLoop.assumeIsolated().scheduleTask(in: .seconds(1)) { self.close() }
+    }
+
     /// RST_STREAM has no room for a reason, but GOAWAY has, and Go's clients put it in their error.
     func userInboundEventTriggered(context: ChannelHandlerContext, event: Any) {
         defer { context.fireUserInboundEventTriggered(event) }

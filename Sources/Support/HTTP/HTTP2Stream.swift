@@ -60,6 +60,7 @@ final class HTTP2Stream: HTTPServerStream, HTTPClientStream, @unchecked Sendable
         case end(trailers: HTTPHeaders)
         case respond(status: Int, HTTPHeaders, ByteBuffer?, trailers: HTTPHeaders)
         case reset(UInt32)
+        case breakOff
         case consumed(Int)
         case whenWritable(@Sendable () -> Void)
     }
@@ -88,6 +89,7 @@ final class HTTP2Stream: HTTPServerStream, HTTPClientStream, @unchecked Sendable
     func end(trailers: HTTPHeaders) { connection.perform(.end(trailers: trailers), on: self) }
     func end() { end(trailers: [:]) }
     func reset() { connection.perform(.reset(HTTP2ErrorCode.internalError), on: self) }
+    func breakOff(trailers: HTTPHeaders) { connection.perform(.breakOff, on: self) }
     func cancel() { connection.perform(.reset(HTTP2ErrorCode.cancel), on: self) }
     func consumed(_ count: Int) { connection.perform(.consumed(count), on: self) }
 

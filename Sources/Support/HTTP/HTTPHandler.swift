@@ -72,6 +72,8 @@ public protocol HTTPServerStream: AnyObject, Sendable {
     func consumed(_ count: Int)
     /// Head, body and end in one step; the cheapest way to answer.
     func respond(status: Int, headers: HTTPHeaders, body: ByteBuffer?, trailers: HTTPHeaders)
+    /// Ends an answer within one of its gRPC messages, so that the client tries again.
+    func breakOff(trailers: HTTPHeaders)
 }
 
 extension HTTPServerStream {
@@ -81,6 +83,7 @@ extension HTTPServerStream {
     public var budget: MemoryBudget? { nil }
 
     public func sendContinue() {}
+    public func breakOff(trailers: HTTPHeaders) { end(trailers: trailers) }
     public func end() { end(trailers: [:]) }
 
     public func respond(status: Int, headers: HTTPHeaders, body: ByteBuffer?) {

@@ -38,6 +38,12 @@ struct GRPCPartsTests {
         func failed(_ error: HTTPError) {}
     }
 
+    private final class Deaf: GRPCMessageReceiver {
+        func receive(_ message: Bytes) {}
+        func receiveEnd() {}
+        func cancelled() {}
+    }
+
     private struct Observed: @unchecked Sendable {
         // Sendable because a lock is round it.
         weak var sender: Sender?
@@ -55,6 +61,12 @@ struct GRPCPartsTests {
             let sender = reply.begin(messageBytes: 1_000)
             sender.send([1, 2, 3])
             sender.finish(GRPCStatus(.outOfRange, "overtaken"))
+        }
+        router.stream("/test.Service/BrokenStream") { _, stream in
+            stream.begin(messageBytes: 1_000, [1])
+            stream.send(part: ByteBuffer(bytes: [2, 3]))
+            stream.finish(GRPCStatus(.outOfRange, "overtaken"))
+            return Deaf()
         }
         return router
     }
@@ -86,6 +98,18 @@ struct GRPCPartsTests {
                 endpoints: [.init(host: "127.0.0.1", port: server.port)], tls: nil, group: group)
             let broken = await call(channel, "/test.Service/Broken")
             #expect(broken == .failure(GRPCStatus(.outOfRange, "overtaken")))
+            channel.close()
+        }
+    }
+
+    @Test func `A stream that ends within a message closes its connection`() async throws {
+        let router = router(sent: Locked(0), observed: Locked(Observed()))
+        try await withServer(router) { server, group in
+            let channel = GRPCChannel(
+                endpoints: [.init(host: "127.0.0.1", port: server.port)], tls: nil, group: group)
+            let broken = await call(channel, "/test.Service/BrokenStream")
+            let status = #expect(throws: GRPCStatus.self) { try broken.get() }
+            #expect(status?.code == .unavailable && status?.message.contains("closed") == true)
             channel.close()
         }
     }
