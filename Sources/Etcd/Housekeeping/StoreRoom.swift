@@ -20,6 +20,8 @@ package struct StoreRoom: Sendable {
     package var snapshotBytes: UInt64 = 0
     /// What the keyspace file may grow to.
     package var fileBytesMax: UInt64 = .max
+    /// What it takes to delete all keys.
+    package var deletionBytes: UInt64 = 0
     /// The free space below which a node on the same disk evicts pods; nil if none does.
     package var evictionBytes: UInt64?
 
@@ -32,7 +34,7 @@ package struct StoreRoom: Sendable {
     private var limits: SpaceLimits {
         SpaceLimits(
             totalBytes: disk?.totalBytes ?? 0, quota: UInt64(clamping: status.quotaBytes),
-            fileBytesMax: fileBytesMax)
+            fileBytesMax: fileBytesMax, deletionBytes: deletionBytes, members: status.members.count)
     }
 
     var isShort: Bool { diskShortage != nil || quotaShortage != nil }
@@ -47,9 +49,9 @@ package struct StoreRoom: Sendable {
         guard limits.isTight(disk, reusable: reusable) else { return nil }
         func lack(_ level: UInt64) -> UInt64 {
             // Just below a level, a few bytes would pass for a real share of what is missing.
-            max(level - min(level, disk.freeBytes.saturatingAdd(reusable)), limits.reserve / 2)
+            max(level - min(level, disk.freeBytes.saturatingAdd(reusable)), limits.bareMin)
         }
-        let wanted: UInt64 = lack(2 * limits.enough)
+        let wanted: UInt64 = lack(limits.roomy)
         return Shortage(
             missingBytes: hasAlarm(status.memberID) ? lack(limits.enough) : wanted,
             wantedBytes: wanted, keyspaceBytes: usedBytes, snapshotBytes: snapshot)

@@ -40,7 +40,7 @@ final class LoglessStore: Store {
         if request.isReadOnly { return done(keyspace.transaction(request)) }
         done(
             writer.withLock { _ in
-                apply(.transaction(request)) {
+                apply(.transaction(request.keepingAnyValues)) {
                     if case .transaction(let answer) = $0 { answer } else { nil }
                 }
             })

@@ -33,18 +33,15 @@ extension Keyspace {
         let now = auth.renewed(permit)
         if let error = now.refusalOfAnybody { return .failure(error) }
         if now.refusal(reading: .all) == nil { return leases() }
-        return leases { now.refusal(readingAll: $0) }
+        return leases { now.refusal(reading: .key($0)) }
     }
 
     /// Why somebody may not renew a lease, which takes the right to write all its keys. One that is
     /// gone has none.
     public func refusal(renewing id: Int64, for permit: AuthPermit) -> StoreError? {
-        let found = lease(id, keys: true)
-        let now = auth.renewed(permit)
-        if let error = now.refusalOfAnybody { return error }
-        switch found {
-        case .success(let lease): return now.refusal(writingAll: lease.keys)
-        case .failure(let error): return error == .leaseNotFound ? nil : error
-        }
+        // Looked up within the read, so that the rights are no older than the keys.
+        lazy var now: AuthPermit = auth.renewed(permit)
+        let found: StoreError? = refusal(ofKeysOf: id) { now.refusal(writing: .key($0)) }
+        return now.refusalOfAnybody ?? found
     }
 }

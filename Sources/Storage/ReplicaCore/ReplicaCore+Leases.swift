@@ -122,7 +122,7 @@ extension ReplicaCore {
         let limit = max(Self.revokesMin, Self.revokesMax - Int(clamping: backlog))
         var (expired, unfit): ([Int64], [Int64]) = ([], [])
         for id in leases.lessor.expired(now: horizon, limit: limit) {
-            if admitsDeletions(of: .leaseRevoke(id: id)) {
+            if admitsGrowth(of: .leaseRevoke(id: id)) {
                 expired.append(id)
             } else {
                 unfit.append(id)

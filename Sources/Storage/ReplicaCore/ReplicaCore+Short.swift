@@ -30,7 +30,8 @@ extension ReplicaCore {
         return !hasMore && divergence == nil && bytes <= Self.shortRoundBytesMax
     }
 
-    /// A few bytes may stand for any number of keys: a range, or those of a lease.
+    /// A few bytes may stand for any number of keys: a range, or those of a lease. They may also
+    /// stand for large values that are kept.
     static func mayTakeLong(_ entries: [Entry], _ commands: [Command?]) -> Bool {
         var (changes, omitted): (Int, Int) = (0, 0)
         for case let command? in commands {
@@ -39,7 +40,8 @@ extension ReplicaCore {
             case .leaseRevoke: return true
             // It may show a divergence, whose note is synced.
             case .hashReport: return true
-            case .transaction(let request) where request.hasRange: return true
+            case .transaction(let request) where request.hasRange || request.keepsValues:
+                return true
             default: changes += command.changeCount
             }
         }

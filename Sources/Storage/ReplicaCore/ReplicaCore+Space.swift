@@ -11,12 +11,14 @@ extension ReplicaCore {
 
     func watchSpace() {
         // Whoever fills the last of a disk is quick.
-        guard ticks % 4 == 0 || space.isLow, memberID != 0, isStateKnown,
+        guard ticks % 4 == 0 || space.isLow || space.measuresGrowth, memberID != 0, isStateKnown,
             let disk = environment.diskSpace()
         else { return }
+        let deletionBytes: UInt64 = keyspace.deletionReserve()
         let limits = SpaceLimits(
             totalBytes: disk.totalBytes, quota: settings.quotaBytes,
-            fileBytesMax: UInt64(keyspace.fileBytesMax))
+            fileBytesMax: UInt64(keyspace.fileBytesMax), deletionBytes: deletionBytes,
+            members: cluster.members.count)
         let isRaised = cluster.alarms.contains(
             ClusterAlarm(memberID: memberID, kind: .noSpace))
         space.isLow = disk.freeBytes < limits.enough
@@ -26,7 +28,7 @@ extension ReplicaCore {
         space.spareBytes = Int64(clamping: min(disk.freeBytes / 32, quotaShare))
         if !isRaised { postponeSteppingAside() }
         let usage = keyspace.fileUsage()
-        watchDeletionRoom(disk, usage)
+        watchDeletionRoom(disk, usage, reserve: deletionBytes)
         guard isRaised || space.isLow || space.isAside || limits.quota > 0 else { return }
         let used = UInt64(max(0, usage.bytesInUse))
         let reusable = UInt64(max(0, usage.bytes - usage.bytesInUse))
@@ -35,7 +37,7 @@ extension ReplicaCore {
         let isShort = isDiskShort || limits.isOverQuota(used) || isMapShort
         // Not for the quota: what gets the replica below it are the deletions in the log.
         considerSteppingAside(
-            isCritical: disk.freeBytes < limits.bareMin || isMapShort,
+            isCritical: limits.isCritical(disk, reusable: reusable) || isMapShort,
             hasRoom: limits.isEnough(disk, reusable: reusable) && !isMapShort,
             canCatchUp: disk.freeBytes > limits.lastBytes && !isMapShort)
         if isDiskShort { shrinkLog(limits, disk, used: used) }
@@ -47,6 +49,10 @@ extension ReplicaCore {
             let why =
                 isDiskShort
                 ? "\(disk.freeBytes >> 20) MiB left on the file system of \(settings.directory)"
+                    + (limits.reserve > 2 * limits.bareMin + 1
+                        ? ", where deleting all keys may take"
+                            + " \(deletionBytes >> 20) MiB for each member"
+                        : "")
                 : whyFull(limits, used: used)
             changeAlarm(isShort, why)
         } else if isRaised, !limits.isEnough(disk, reusable: reusable) {
@@ -107,7 +113,7 @@ extension ReplicaCore {
     }
 
     /// Whether `refusal` can refuse anything.
-    var isScreening: Bool { !cluster.alarms.isEmpty || space.isTightForDeletions }
+    var isScreening: Bool { !cluster.alarms.isEmpty || space.measuresGrowth }
 
     /// Why a command must be refused while an alarm is on, or room is short.
     func refusal(of payload: Bytes) -> StoreError? {
@@ -116,6 +122,7 @@ extension ReplicaCore {
         if refusesGrowth, command.needsRoom, !settings.isEssential(command) { return .noSpace }
         // A command that has to wait is screened again.
         let isHeld: Bool = raft?.role == .leader && isCongested
-        return isHeld || admitsDeletions(of: command) ? nil : .deletionTooLarge
+        if isHeld || admitsGrowth(of: command) { return nil }
+        return command.keepsValues ? .noSpace : .deletionTooLarge
     }
 }

@@ -60,6 +60,9 @@ public struct PutRequest: Sendable, Hashable {
     public var ignoresValue: Bool
     /// Keep the lease and change only the value.
     public var ignoresLease: Bool
+    /// Whether a value that is kept counts towards the limit on a transaction's answer, as it does
+    /// for members of release 0.7. All members must agree on that, so the log has it.
+    package var isKeptValueCounted: Bool = true
 
     public init(
         key: Bytes, value: Bytes, lease: Int64 = 0, wantsPrevious: Bool = false,

@@ -30,6 +30,23 @@ public struct SpaceLimits: Sendable, Hashable {
         snapshotLog = max(2 << 20, totalBytes / 16)
     }
 
+    /// The limits of a replica that keeps the room to delete all of its keys.
+    ///
+    /// - Parameters:
+    ///   - deletionBytes: what that deletion takes. Half of the usual reserve counts towards it.
+    ///   - members: of the store. They may all share the disk.
+    public init(
+        totalBytes: UInt64, quota: UInt64, fileBytesMax: UInt64, deletionBytes: UInt64, members: Int
+    ) {
+        self.init(
+            totalBytes: totalBytes, quota: quota,
+            fileBytesMax: fileBytesMax - min(deletionBytes, fileBytesMax / 4 * 3))
+        let all: UInt64 = min(totalBytes, deletionBytes.saturatingMultiply(UInt64(max(1, members))))
+        let further: UInt64 = all.saturatingSubtract(bareMin)
+        reserve += further
+        enough += further + further / 8
+    }
+
     /// No file but the log and the keyspace takes these: who cannot write to either ends.
     public var lastBytes: UInt64 { bareMin / 4 }
 
@@ -41,6 +58,11 @@ public struct SpaceLimits: Sendable, Hashable {
     ///   still holds count too, though they cannot be used yet: `bareMin` makes up for them.
     public func isShort(_ space: DiskSpace, reusable: UInt64) -> Bool {
         space.freeBytes < bareMin || space.freeBytes + reusable < reserve
+    }
+
+    /// Whether a replica that others can stand in for must take no more entries.
+    public func isCritical(_ space: DiskSpace, reusable: UInt64) -> Bool {
+        space.freeBytes < bareMin || space.freeBytes + reusable < reserve - bareMin
     }
 
     /// A file that does not fit takes the last bytes from everybody on the disk before that turns
@@ -64,9 +86,12 @@ public struct SpaceLimits: Sendable, Hashable {
         space.freeBytes >= bareMin + bareMin / 4 && space.freeBytes + reusable >= enough
     }
 
+    /// The room with which a replica is well clear of the alarm.
+    public var roomy: UInt64 { enough + 3 * bareMin }
+
     /// Whether history may be compacted early: well before the alarm would be due.
     public func isTight(_ space: DiskSpace, reusable: UInt64) -> Bool {
-        space.freeBytes.saturatingAdd(reusable) < 3 * reserve
+        space.freeBytes.saturatingAdd(reusable) < roomy
     }
 
     /// What a follower that is behind does with the next entries.

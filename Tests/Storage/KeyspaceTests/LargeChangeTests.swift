@@ -89,6 +89,163 @@ import Testing
         #expect(deleted.map { string($0.keyValue.key) } == keys)
     }
 
+    /// A pass sorts 32 keys here. Some of them differ only in their second or third part.
+    @Test(arguments: 0..<6)
+    func `Long keys that take several passes come in their order`(seed: Int) throws {
+        var random = SeededRandom(seed: UInt64(seed))
+        let keys: [Bytes] = Set(
+            (0..<300).map { _ in
+                let count = [3, 439, 440, 600, 1499, 1500, 3000, 4090][random.below(8)]
+                return Bytes(repeating: UInt8(1 + random.below(2)), count: count)
+                    + (0..<random.below(5)).map { _ in UInt8(random.below(4) * 85) }
+            }
+        ).sorted(by: isOrderedBefore)
+        let range = KeyRange(start: keys[random.below(30)], end: .before(keys[keys.count - 9]))
+        let leased = Set(keys.filter { _ in random.chance(2, in: 3) })
+        var hashes: Set<UInt64> = []
+        for keysPerPage in [1, .max] {
+            let fixture = try Fixture {
+                $0.deletedKeysPerPage = keysPerPage
+                $0.buffer.defersCommits = seed % 2 == 0
+                if keysPerPage == 1 { $0.buffer.changeBytesMax = 400_000 }
+            }
+            try fixture.apply(.leaseGrant(id: 1, ttlSeconds: 9))
+            try fixture.transaction(
+                TransactionRequest(
+                    success: keys.map {
+                        .put(PutRequest(key: $0, value: [1], lease: leased.contains($0) ? 1 : 0))
+                    }))
+            try fixture.apply(.leaseRevoke(id: 1))
+            let rest = keys.filter { !leased.contains($0) && range.contains($0) }
+            let response = try fixture.transaction(
+                TransactionRequest(success: [
+                    .range(RangeRequest(range, revision: 2)), .range(RangeRequest(range)),
+                    .deleteRange(DeleteRangeRequest(range, wantsPrevious: true)),
+                ]))
+            let found: [[Bytes]] = response.responses.map {
+                switch $0 {
+                case .range(let range): range.keyValues.map(\.key)
+                case .deleteRange(let deletion): deletion.previous.map(\.key)
+                case .put, .transaction: []
+                }
+            }
+            let request = WatchRequest(.all, startRevision: 3)
+            let deleted = try events(fixture.keyspace, request, bytesMax: 1).events
+            let isRead = found == [keys.filter(range.contains), rest, rest]
+            let isDeleted = deleted.map(\.keyValue.key) == keys.filter(leased.contains) + rest
+            #expect(isRead && isDeleted)
+            try fixture.keyspace.sync()
+            try ScrubberTests.scrub(fixture.keyspace)
+            hashes.insert(fixture.keyspace.hash)
+        }
+        #expect(hashes.count == 1)
+    }
+
+    @Test func `A step of a compaction takes few long keys`() throws {
+        let fixture = try Fixture()
+        let head = String(repeating: "k", count: 450)
+        try fixture.transaction(
+            TransactionRequest(success: (0..<1000).map { .put("\(head)\($0)", "") }))
+        try fixture.transaction(
+            TransactionRequest(success: [.deleteRange(DeleteRangeRequest(.all))]))
+        _ = try fixture.compact(fixture.put("last", "")).get()
+        var steps = 1
+        while try fixture.keyspace.compactStep() { steps += 1 }
+        #expect(steps == 4 && fixture.keyspace.fileUsage().bytesInUse < 100_000)
+    }
+
+    @Test func `The keys of a lease are listed only within the budget`() throws {
+        let fixture = try Fixture { $0.budget = MemoryBudget(limitBytes: 0) }
+        try fixture.apply(.leaseGrant(id: 1, ttlSeconds: 9))
+        let tail = String(repeating: "k", count: 4000)
+        try fixture.put("first", "", lease: 1)
+        #expect(try fixture.keyspace.lease(1, keys: true).get().keys.count == 1)
+        try fixture.transaction(
+            TransactionRequest(success: (0..<4200).map { .put("\($0)\(tail)", "", lease: 1) }))
+        #expect(throws: StoreError.tooManyRequests) {
+            try fixture.keyspace.lease(1, keys: true).get().id
+        }
+    }
+
+    @Test(arguments: [(8, 8000), (100, 6000), (450, 2000), (3600, 1000)], [1, 4])
+    func `The reserve covers the deletion of all keys`(keys: (bytes: Int, count: Int), parts: Int)
+        throws
+    {
+        let fixture = try Fixture { $0.buffer.changeBytesMax = 1 << 20 }
+        try fixture.apply(.leaseGrant(id: 1, ttlSeconds: 9))
+        let middle = String(repeating: "k", count: keys.bytes - 7)
+        try fixture.transaction(
+            TransactionRequest(
+                success: (0..<keys.count).map {
+                    .put("\($0 % parts)\(middle)\(100_000 + $0)", "", lease: 1)
+                }))
+        let end = fixture.keyspace.fileUsage().bytes + Int64(fixture.keyspace.deletionReserve())
+        for part in 0..<parts {
+            let deletion = Command.transaction(
+                TransactionRequest(success: [.deleteRange(DeleteRangeRequest(.prefix("\(part)")))]))
+            let estimate = fixture.keyspace.growthBytes(of: deletion, limit: .max)
+            #expect(fixture.keyspace.fileUsage().bytesInUse + estimate <= end)
+            try fixture.apply(deletion)
+            #expect(fixture.keyspace.fileUsage().bytes <= end)
+        }
+        #expect(fixture.keyspace.deletionReserve() == 0)
+    }
+
+    /// Nearly every revision has a key of its own, so the watcher of all keys walks the records.
+    @Test(arguments: 0..<6)
+    func `The history of a range is that of all keys, filtered`(seed: Int) throws {
+        let fixture = try Fixture {
+            $0.watchedCommitBytesMax = 2000
+            $0.buffer.defersCommits = seed % 3 > 0
+        }
+        var operations = RandomOperations(random: SeededRandom(seed: UInt64(seed)))
+        var model = Model()
+        for step in 0..<200 {
+            model.revision = fixture.keyspace.revision
+            var commit = operations.commit(model)
+            commit.guards = []
+            commit.mutations += (0..<operations.random.below(60)).map { .put("n\(step)/\($0)", "") }
+            let transaction = operations.transaction(model)
+            try fixture.apply(.commit(commit))
+            try fixture.apply(.transaction(transaction))
+            if step == 20 { _ = try fixture.compact(operations.revision(model)) }
+        }
+        var count = 0
+        let first = max(1, fixture.keyspace.compactRevision)
+        for start in [first, first + 1, first + Int64(operations.random.below(2000))] {
+            var request = WatchRequest(
+                .all, startRevision: start, wantsPrevious: true, excludesPuts: seed == 0)
+            let all = try events(fixture.keyspace, request, bytesMax: 1 << 20).events
+            for _ in 0..<5 {
+                request.range = operations.range()
+                let found = try events(
+                    fixture.keyspace, request, bytesMax: 1 << operations.random.below(22),
+                    takesPages: operations.random.chance(1, in: 2))
+                let isSame = found.events == all.filter { request.range.contains($0.keyValue.key) }
+                #expect(isSame)
+                count += found.events.count
+            }
+        }
+        #expect(count > 100)
+    }
+
+    /// A walk over the records would answer after 4,096 of them.
+    @Test func `The changes of other keys do not divide the history of a range`() throws {
+        let fixture = try Fixture()
+        try fixture.put("a1", "1")
+        for part in 0..<5 {
+            _ = try fixture.commit(
+                CommitRequest(mutations: (0..<1000).map { .put("b\(part)/\($0)", "") }))
+        }
+        try fixture.delete("a1")
+        try fixture.put("a2", "2")
+        try fixture.put("c", "")
+        let watch = fixture.keyspace.watch(WatchRequest(.prefix("a"), startRevision: 2))
+        let listener = Listener(watch)
+        listener.pull()
+        #expect(listener.text == "+a1@2 -a1@5003 +a2@5004 |5005")
+    }
+
     @Test(arguments: 0..<8)
     func `The history of one key is that of a range around it`(seed: Int) throws {
         let (fixture, keys) = try filled(seed: seed) { if seed % 2 == 1 { $0.packing = .eager } }

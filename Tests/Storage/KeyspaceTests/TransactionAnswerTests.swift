@@ -133,6 +133,33 @@ import Testing
         #expect(sizes == [0, 0, 0, 11 * Self.valueBytes, 12])
     }
 
+    @Test func `Values that are kept count only in entries that release 0.7 reads`() throws {
+        let fixture = try Fixture {
+            ($0.budget, $0.buffer.changeBytesMax) = (MemoryBudget(limitBytes: 0), 4 << 20)
+        }
+        try fill(fixture, 12)
+        func touch(_ count: Int) -> Command {
+            let puts = (0..<count).map {
+                Operation.put(
+                    PutRequest(key: Bytes("k\(10 + $0)".utf8), value: [], ignoresValue: true))
+            }
+            return .transaction(
+                TransactionRequest(success: [.transaction(TransactionRequest(success: puts))]))
+        }
+        let commands = [touch(12), touch(11), touch(11), touch(12).keepingAnyValues]
+        let batch = try zip(1..., commands).map {
+            entry(fixture, try Command(decoding: $1.encode()), offset: $0)
+        }
+        let errors = try fixture.keyspace.apply(batch).map { result -> StoreError? in
+            guard case .transaction(.failure(let error)) = result else { return nil }
+            return error
+        }
+        #expect(errors == [.answersTooLarge, nil, nil, nil])
+        let kept = try fixture.keyspace.range(RangeRequest(.all)).get().keyValues
+        #expect(kept.map(\.value.count) == Array(repeating: Self.valueBytes, count: 12))
+        #expect(kept.map(\.version) == Array(repeating: 4, count: 11) + [2])
+    }
+
     /// It took effect like the one before it, and its client has to hear so.
     @Test func `Where memory is short the answer is lost and not the write`() throws {
         let fixture = try Fixture { $0.budget = MemoryBudget(limitBytes: 0) }

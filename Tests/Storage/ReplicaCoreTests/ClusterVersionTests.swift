@@ -70,6 +70,31 @@ import Testing
         #expect(fixture.environment.keyspace?.hasOlderPeers.withLock { $0 } == false)
     }
 
+    @Test func `Kept values count as an answer until the version is stored`() throws {
+        let fixture = try start(leads: true)
+        let put = PutRequest(key: [1], value: [], ignoresValue: true)
+        let command = Command.transaction(TransactionRequest(success: [.put(put)]))
+        func proposed() throws -> Command? {
+            guard case .write(var write) = fixture.write(command) else { return nil }
+            write.command = command
+            try fixture.step([.write(write)])
+            try fixture.acknowledge()
+            let entries = fixture.environment.messages.flatMap { message -> [Entry] in
+                if case .append(_, _, let entries, _) = message.body { entries } else { [] }
+            }
+            return try Command(decoding: entries.max { $0.index < $1.index }?.payload ?? [])
+        }
+        try fixture.tick(2) {
+            [fixture.announcement(able), fixture.announcement(from: 3, previous)]
+        }
+        try fixture.confirm()
+        #expect(try proposed() == command)
+        try fixture.tick(2) { [fixture.announcement(from: 3, able)] }
+        try fixture.confirm()
+        #expect(try version(fixture) == "0.9")
+        #expect(try proposed() == command.keepingAnyValues && command != command.keepingAnyValues)
+    }
+
     @Test func `It rises when every member was heard, and outlasts a restart without them`() throws
     {
         let first = try start(leads: true)

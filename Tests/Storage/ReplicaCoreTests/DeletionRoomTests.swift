@@ -60,6 +60,39 @@ import Testing
         #expect((2560..<12_800).contains(try count()))
     }
 
+    /// The usual reserve of this disk is 3 MiB, which is too little.
+    @Test func `The alarm comes while a lease with all keys can still expire`() throws {
+        defer { fixture.end() }
+        var free: UInt64 = 21
+        repeat {
+            free -= 1
+            fixture.environment.disk = DiskSpace(freeBytes: free << 20, totalBytes: 24 << 20)
+            try fixture.tick(4)
+        } while fixture.environment.status.alarms.isEmpty && free > 0
+        #expect((4..<16).contains(free))
+        #expect(try count() == 12_800)
+        try fixture.tick(120)
+        #expect(try count() == 0)
+    }
+
+    @Test func `Values that are kept do not take the room of deletions`() throws {
+        defer { fixture.end() }
+        try setFree(megabytes: 30)
+        let puts = (UInt8(200)..<208).map {
+            PutRequest(key: [$0], value: Bytes(repeating: 1, count: 1 << 20))
+        }
+        for put in puts {
+            #expect(try refusal(.transaction(TransactionRequest(success: [.put(put)]))) == nil)
+        }
+        let touch = TransactionRequest(
+            success: puts.map { .put(PutRequest(key: $0.key, value: [], ignoresValue: true)) })
+        try setFree(megabytes: 14)
+        #expect(fixture.environment.status.alarms.isEmpty)
+        #expect(try refusal(.transaction(touch)) == .noSpace)
+        try setFree(megabytes: 30)
+        #expect(try refusal(.transaction(touch)) == nil)
+    }
+
     @Test func `A lease that has expired waits for the room to delete its keys`() throws {
         defer { fixture.end() }
         try fixture.tick(200)

@@ -28,6 +28,25 @@ import Testing
         #expect(left(40 << 10) == 20 << 10)
     }
 
+    @Test func theAlarmLeavesEachMemberTheRoomToDelete() {
+        var random = SeededRandom(seed: 1)
+        for _ in 0..<300 {
+            let (total, members) = (UInt64(64 + random.below(40_000)) << 20, 1 + random.below(5))
+            let cost = UInt64(random.below(Int(total / 8))) >> UInt64(random.below(8))
+            let limits = SpaceLimits(
+                totalBytes: total, quota: 0, fileBytesMax: .max, deletionBytes: cost,
+                members: members)
+            let all = cost * UInt64(members)
+            #expect(limits.reserve >= all + limits.bareMin)
+            #expect((limits == SpaceLimits(totalBytes: total)) == (all <= limits.bareMin))
+            let alarm = DiskSpace(freeBytes: limits.reserve - 1, totalBytes: total)
+            #expect(limits.isShort(alarm, reusable: 0) && limits.isTight(alarm, reusable: 0))
+            #expect(!limits.isEnough(alarm, reusable: 0) && !limits.isCritical(alarm, reusable: 0))
+            let lacking = DiskSpace(freeBytes: all / 10 * 9, totalBytes: total)
+            #expect(limits.isCritical(lacking, reusable: 0))
+        }
+    }
+
     @Test func aBacklogNeverFillsTheDisk() {
         var random = SeededRandom(seed: 1)
         for _ in 0..<300 {

@@ -96,10 +96,4 @@ extension TransactionRequest {
             }
         }
     }
-
-    func changingOperations(_ change: (Operation) -> Operation?) -> TransactionRequest {
-        TransactionRequest(
-            compares: compares, success: success.compactMap(change),
-            failure: failure.compactMap(change))
-    }
 }

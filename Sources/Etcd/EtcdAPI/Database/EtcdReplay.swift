@@ -46,7 +46,7 @@ struct EtcdReplay {
     private func execute(_ command: Command) throws {
         var entry = AppliedEntry(index: keyspace.appliedIndex + 1, term: 1, command: command)
         if case .transaction(let request) = command {
-            entry.command = .transaction(request.withoutAnswers)
+            entry.command = .transaction(request.withoutAnswers.keepingAnyValues)
         }
         guard case .transaction(.failure(let error)) = try keyspace.apply([entry]).first else {
             return

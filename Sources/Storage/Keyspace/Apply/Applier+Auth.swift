@@ -57,12 +57,7 @@ extension Applier {
     private func refusal(
         writingKeysOf lease: Int64, _ permit: AuthPermit
     ) throws(KeyspaceError) -> StoreError? {
-        var refusal: StoreError?
-        try view.visitKeys(ofLease: lease) { key in
-            refusal = permit.refusal(writing: .key(key))
-            return refusal == nil
-        }
-        return refusal
+        try view.refusal(ofKeysOf: lease) { permit.refusal(writing: .key($0)) }
     }
 }
 

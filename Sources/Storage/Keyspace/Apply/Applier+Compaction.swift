@@ -20,6 +20,13 @@ extension Applier {
         return .success(revision)
     }
 
+    /// A step holds so many bytes of keys: twice what the entries of a replica's round can have.
+    private static let doomedKeyBytesMax: Int = 4 << 20
+
+    /// Long keys that a step takes, or twice as many as its batch may have put. Their names lie all
+    /// over the indexes, so LMDB copies several pages for each.
+    private static let longKeysPerStep: Int = 256
+
     /// What one change makes superfluous.
     private struct Doomed {
         var change: RecordPosition
@@ -61,10 +68,14 @@ extension Applier {
         var found: [Doomed] = []
         let view = view
         var walk = try RecordWalk(view, from: stored.compactScan)
-        var chunks: Int = 0
+        var (chunks, keyBytes): (Int, Int) = (0, 0)
+        var longKeysLeft: Int = max(
+            Self.longKeysPerStep, 2 * min(events.puts, events.putBytes / KeyName.shortBytesMax))
         while let record = unsafe try walk.next()?.record, record.position.revision <= target {
             let position = record.position
-            if found.count == count || chunks >= chunksMax || position.revision > last {
+            if found.count == count || chunks >= chunksMax || keyBytes >= Self.doomedKeyBytesMax
+                || longKeysLeft == 0 || position.revision > last
+            {
                 return (found, position)
             }
             chunks += RecordHeader.chunks(ofContentBytes: record.header.contentBytes)
@@ -82,6 +93,10 @@ extension Applier {
                 // the compact revision itself stays, and its entry with it.
                 let isGone = previous.revision < target
                 doomed.history = (record.key, before: isGone ? position : previous)
+            }
+            if let key: Bytes = doomed.history?.key {
+                keyBytes += key.count
+                if KeyName.isLong(key) { longKeysLeft -= 1 }
             }
             found.append(doomed)
         }

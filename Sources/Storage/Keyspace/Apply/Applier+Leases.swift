@@ -19,19 +19,8 @@ extension Applier {
     mutating func revoke(_ id: Int64) throws(KeyspaceError) -> Result<Int64, StoreError> {
         guard let lease = try view.lease(id) else { return .failure(.leaseNotFound) }
         var position = RecordPosition(revision: revision + 1, sub: 0)
-        while case let page = try view.keys(ofLease: id, limit: keysPerPage), !page.isEmpty {
-            for key in page {
-                guard let existing = try view.current(key), existing.lease == id else {
-                    throw unsafe withRaw(LeaseEntry.key(id)) { raw in
-                        unsafe KeyspaceError(
-                            damaged: .leaseKeys, raw, "\(key.readable) is not the lease's")
-                    }
-                }
-                events.add(try remove(key, at: position, existing))
-                position = position.next
-            }
-            try relieve()
-        }
+        var previous: [KeyValue]?
+        try removeKeys(ofLease: id, at: &position, previous: &previous)
         try delete(LeaseEntry.key(id), in: tables.leases)
         stored.contentHash &-= lease.hash(id: id)
         if position.sub > 0 {

@@ -38,6 +38,16 @@ extension Applier {
     mutating func remove(
         _ key: Bytes, at position: RecordPosition, following: UInt32 = 0, _ existing: IndexEntry?
     ) throws(KeyspaceError) -> Event {
+        let (event, deletion) = try recordDeletion(
+            of: key, at: position, following: following, existing)
+        try index(deletion, of: key, lease: existing?.lease ?? 0)
+        return event
+    }
+
+    /// The first half of `remove`, which must come in the order of the positions.
+    mutating func recordDeletion(
+        of key: Bytes, at position: RecordPosition, following: UInt32 = 0, _ existing: IndexEntry?
+    ) throws(KeyspaceError) -> (event: Event, deletion: IndexEntry) {
         let previous = try loadPrevious(key, existing, at: position)
         var header = RecordHeader(
             flags: RecordHeader.deleteFlag, keyBytes: UInt16(key.count), following: following,
@@ -45,12 +55,17 @@ extension Applier {
             previousRevision: existing?.revision ?? 0, previousSub: existing?.sub ?? 0)
         let hash = try append(&header, key, [], at: position)
         stored.note(hash, over: existing?.recordHash, isDelete: true)
-        try addToHistory(IndexEntry(position, header, hash: hash), key)
-        try setCurrent(nil, key)
-        if let lease = existing?.lease, lease != 0 { try detach(key, from: lease) }
         let keyValue = KeyValue(
             key: key, value: [], createRevision: 0, modRevision: position.revision, version: 0)
-        return Event(kind: .delete, keyValue: keyValue, previous: previous)
+        let event = Event(kind: .delete, keyValue: keyValue, previous: previous)
+        return (event, IndexEntry(position, header, hash: hash))
+    }
+
+    /// The second half of `remove`.
+    func index(_ deletion: IndexEntry, of key: Bytes, lease: Int64) throws(KeyspaceError) {
+        try addToHistory(deletion, key)
+        try setCurrent(nil, key)
+        if lease != 0 { try detach(key, from: lease) }
     }
 
     private func loadPrevious(

@@ -10,7 +10,9 @@ extension Applier {
         let path = try view.choose(request)
         if let refusal = try view.refusal(of: path) { return .failure(refusal) }
         let answerBytes = try view.answerBytes(of: path)
-        if answerBytes > Limits.transactionAnswerBytesMax { return .failure(.answersTooLarge) }
+        if try answerBytes + view.countedKeptBytes(of: path) > Limits.transactionAnswerBytesMax {
+            return .failure(.answersTooLarge)
+        }
         let isAnswered = isAwaited && answerBytes <= answerBytesLeft
         if isAnswered { answerBytesLeft -= answerBytes }
         var run = Run(revision: revision + 1, isAnswered: isAnswered)
@@ -78,6 +80,7 @@ extension Applier {
     private mutating func execute(
         _ request: PutRequest, _ run: inout Run
     ) throws(KeyspaceError) -> PutResponse {
+        if request.ignoresValue { try relieve() }
         let existing = try view.current(request.key)
         let isAnswered = run.isAnswered && request.wantsPrevious
         var previous: KeyValue?
@@ -94,30 +97,12 @@ extension Applier {
     private mutating func execute(
         _ request: DeleteRangeRequest, _ run: inout Run
     ) throws(KeyspaceError) -> DeleteRangeResponse {
-        var response = DeleteRangeResponse(deleted: 0, previous: [])
-        var rest: KeyRange? = request.range
-        while let range: KeyRange = rest.take() {
-            try relieve()
-            var page: [IndexedKey] = []
-            unsafe try view.scanCurrent(range) { found, entry in
-                let key: Bytes = unsafe found.bytes
-                if page.count >= keysPerPage, KeyName.mayPart(page[page.count - 1].key, from: key) {
-                    rest = KeyRange(start: key, end: range.end)
-                    return false
-                }
-                page.append(IndexedKey(key: key, entry: entry))
-                return true
-            }
-            for item in page {
-                if run.isAnswered, request.wantsPrevious {
-                    response.previous.append(try view.keyValue(item))
-                }
-                events.add(try remove(item.key, at: run.position, item.entry))
-                run.changes += 1
-            }
-            response.deleted += Int64(page.count)
-        }
-        return response
+        var previous: [KeyValue]? = run.isAnswered && request.wantsPrevious ? [] : nil
+        var position: RecordPosition = run.position
+        try removeKeys(in: request.range, at: &position, previous: &previous)
+        defer { run.changes = position.sub }
+        return DeleteRangeResponse(
+            deleted: Int64(position.sub - run.changes), previous: previous ?? [])
     }
 }
 

@@ -19,7 +19,7 @@ import LMDB
     /// Those of the entry that is applied.
     private(set) var sources: [DeltaSource] = []
     /// Keys that a deletion of many holds at a time.
-    var keysPerPage: Int = .max
+    var keysPerPage: Int = StateView.usualKeysPerPage
     var auth: AuthSnapshot
     /// Whether somebody waits for what the command answers that is applied.
     private(set) var isAwaited = true
@@ -44,7 +44,11 @@ import LMDB
     var revision: Int64 { stored.state.revision }
 
     /// The state with everything applied so far.
-    var view: StateView { unsafe StateView(changes.view, tables, stored, pulse: pulse) }
+    var view: StateView {
+        var view = unsafe StateView(changes.view, tables, stored, pulse: pulse)
+        view.keysPerPage = keysPerPage
+        return view
+    }
 
     /// Keeps the memory of a large change bounded. No earlier view may be used afterwards.
     mutating func relieve() throws(KeyspaceError) {

@@ -99,11 +99,12 @@ extension ByteReader {
             let key = try readCounted("key")
             let value = try readCounted("value")
             let lease = try readSignedVarint("lease")
-            let flags = try readFlags("put flags", known: 7)
-            return .put(
-                PutRequest(
-                    key: key, value: value, lease: lease, wantsPrevious: flags & 1 != 0,
-                    ignoresValue: flags & 2 != 0, ignoresLease: flags & 4 != 0))
+            let flags = try readFlags("put flags", known: 15)
+            var put = PutRequest(
+                key: key, value: value, lease: lease, wantsPrevious: flags & 1 != 0,
+                ignoresValue: flags & 2 != 0, ignoresLease: flags & 4 != 0)
+            put.isKeptValueCounted = flags & 8 == 0
+            return .put(put)
         case 3:
             let range = try readKeyRange()
             let previous = try readBool("wants previous")

@@ -92,7 +92,7 @@ extension ByteWriter {
             write(
                 UInt8(
                     (request.wantsPrevious ? 1 : 0) | (request.ignoresValue ? 2 : 0)
-                        | (request.ignoresLease ? 4 : 0)))
+                        | (request.ignoresLease ? 4 : 0) | (request.isKeptValueCounted ? 0 : 8)))
         case .deleteRange(let request):
             write(UInt8(3))
             write(request.range)

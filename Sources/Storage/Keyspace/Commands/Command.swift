@@ -44,6 +44,20 @@ public enum Command: Sendable, Hashable {
         }
     }
 
+    /// Whether it writes values again that it does not carry.
+    package var keepsValues: Bool {
+        if case .transaction(let request) = unstamped { request.keepsValues } else { false }
+    }
+
+    /// As `TransactionRequest.keepingAnyValues`.
+    package var keepingAnyValues: Command {
+        switch self {
+        case .transaction(let request): .transaction(request.keepingAnyValues)
+        case .stamped(let stamp, let command): .stamped(stamp, command.keepingAnyValues)
+        default: self
+        }
+    }
+
     /// The command itself, on whoever's behalf. A put that has a delta has an empty value in it.
     public var unstamped: Command {
         switch self {

@@ -6,7 +6,7 @@ import LMDB
 /// Names rise; that finds what a damaged key or pointer does within a page. Where the walk begins
 /// and ends, and from one page to the next, history is asked for what lies between. Must not
 /// outlive the view, and nothing may be changed meanwhile.
-@safe struct CurrentWalk: ~Copyable {
+@safe struct CurrentWalk: ~Copyable, NameWalk {
     /// Pages are no smaller.
     private static let pageShift = 12
 
@@ -17,6 +17,7 @@ import LMDB
     private var history: TableCursor
     /// The name that was answered last; nil at the end.
     private var last: Cursor.Entry?
+    private var hasBegun: Bool = false
 
     init(_ view: StateView, _ range: KeyRange) throws(KeyspaceError) {
         let bound = try ScanBound(range)
@@ -46,6 +47,14 @@ import LMDB
             return unsafe found
         }
         return unsafe try step(to: found, from: HistoryKey.end(ofName: Bytes(last.key)))
+    }
+
+    mutating func nextKey() throws(KeyspaceError) -> (UnsafeRawBufferPointer, IndexEntry)? {
+        let wasBegun: Bool = exchange(&hasBegun, with: true)
+        guard let found = unsafe try wasBegun ? next() : first() else { return nil }
+        return unsafe (
+            found.key, try IndexEntry.decode(found.value, under: found.key, in: .current)
+        )
     }
 
     /// The first entry behind a gap, which begins in history at `low`; nil when that is the end.

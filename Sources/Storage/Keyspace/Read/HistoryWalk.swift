@@ -4,11 +4,13 @@ import LMDB
 /// Walks over the names of `history` in a range and their states at a revision, and over
 /// `current` beside it, which has to have none that history has not. Must not outlive the view,
 /// and nothing may be changed meanwhile.
-@safe struct HistoryWalk: ~Copyable {
+@safe struct HistoryWalk: ~Copyable, NameWalk {
     @unsafe struct Step {
         var name: UnsafeRawBufferPointer
         /// Nil of a key that did not exist.
         var state: IndexEntry?
+        /// Whether the key has changes after the revision.
+        var isChangedLater: Bool
     }
 
     /// The changes of one name and those on both sides of the revision.
@@ -61,7 +63,16 @@ import LMDB
         let now = unsafe try takeNow(name)
         let (before, after) = unsafe try passChanges(of: name, first)
         let state = unsafe try view.state(before, after, now: now, at: revision, place: name)
-        return unsafe Step(name: name, state: state)
+        let isChangedLater: Bool = after != nil || now?.revision ?? 0 > revision
+        return unsafe Step(name: name, state: state, isChangedLater: isChangedLater)
+    }
+
+    /// The next key that existed.
+    mutating func nextKey() throws(KeyspaceError) -> (UnsafeRawBufferPointer, IndexEntry)? {
+        while let step = unsafe try next() {
+            if let state: IndexEntry = unsafe step.state { return unsafe (step.name, state) }
+        }
+        return nil
     }
 
     /// Moves on to the next name.

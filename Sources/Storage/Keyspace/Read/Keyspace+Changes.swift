@@ -15,7 +15,25 @@ extension Keyspace {
     }
 }
 
+/// The changes of some keys up to a revision, by revision, as `history` has them.
+struct IndexedChanges {
+    var changes: [KeyChange] = []
+    var through: Int64
+    /// The keys and changes that were looked at.
+    var steps: Int
+
+    /// Keeps the first `count` changes, and the others of their last revision.
+    fileprivate mutating func trim(to count: Int) {
+        changes.sort { $0.revision < $1.revision }
+        guard changes.count > count else { return }
+        through = changes[count - 1].revision
+        changes.removeAll { [through] in $0.revision > through }
+    }
+}
+
 extension StateView {
+    /// A key that is held counts as a further step for so many bytes, which bounds the memory.
+    private static let keyBytesPerStep: Int = 256
     /// About so many ranges are compared with a record's key in the time of one step.
     private static let comparisonsPerStep: Int = 64
 
@@ -26,51 +44,61 @@ extension StateView {
         let walk: Int = Int(high - low) * (1 + ranges.count / Self.comparisonsPerStep)
         let stepsMax: Int = min(walk, request.stepsMax)
         if let found = try indexedChanges(in: ranges, after: low, through: high, stepsMax) {
-            return found
+            return found.changes
         }
         guard walk <= request.stepsMax else { return nil }
         return try recordedChanges(in: ranges, after: low, through: high, request.stepsMax)
     }
 
-    private func indexedChanges(
-        in ranges: [KeyRange], after low: Int64, through high: Int64, _ stepsMax: Int
-    ) throws(KeyspaceError) -> [KeyChange]? {
-        var steps: Int = ranges.count
+    /// Nil if that takes too many steps, or if a key's changes do not follow one another.
+    ///
+    /// - Parameter countMax: with more changes than this, the answer ends at an earlier revision.
+    func indexedChanges(
+        in ranges: [KeyRange], after low: Int64, through high: Int64, _ stepsMax: Int,
+        countMax: Int = .max / 2
+    ) throws(KeyspaceError) -> IndexedChanges? {
+        var found = IndexedChanges(through: high, steps: ranges.count)
         var keys: Set<Bytes> = []
-        var history = unsafe try cursor(tables.history)
-        for range in ranges where steps <= stepsMax {
+        for range in ranges where found.steps <= stepsMax {
             if range.end == .single {
                 keys.insert(range.start)
                 continue
             }
-            let bound = try ScanBound(range)
-            let start = try unsafe KeyName.withLowerBound(range.start) { raw in unsafe Bytes(raw) }
-            var next = unsafe try firstChange(from: start, &history)
-            while let entry = unsafe next, steps <= stepsMax {
-                guard let name = unsafe HistoryKey.name(of: entry.key) else {
-                    throw unsafe KeyspaceError(damaged: .history, entry.key, "not a key of history")
-                }
-                if unsafe bound.isPassed(by: name) { break }
-                let key: Bytes = unsafe try self.key(ofName: name)
+            var walk = try HistoryWalk(self, range, at: low)
+            while found.steps <= stepsMax, let step = unsafe try walk.next() {
+                found.steps += 1
+                guard unsafe step.isChangedLater else { continue }
+                let key: Bytes = unsafe try self.key(ofName: step.name)
+                found.steps += key.count / Self.keyBytesPerStep
                 if range.contains(key) { keys.insert(key) }
-                steps += 1
-                unsafe next = try firstChange(behind: Bytes(name), &history)
             }
         }
-        var found: [KeyChange] = []
-        for key in keys {
+        var kept: Int = countMax
+        // In order, so that the number of steps can be reproduced.
+        for key in keys.sorted(by: isOrderedBefore) {
+            var earlier: IndexEntry?
             var passed = RecordPosition(revision: low, sub: .max - 1)
-            while steps <= stepsMax, passed.revision <= high,
+            while found.steps <= stepsMax, passed.revision <= found.through,
                 let run: [IndexEntry] = try changes(of: key, behind: passed), let last = run.last
             {
-                for change in run where change.revision <= high {
-                    found.append(
+                if let earlier, !run[0].isDelete, run[0].version != earlier.version &+ 1 {
+                    return nil
+                }
+                for change in run where change.revision <= found.through {
+                    found.changes.append(
                         KeyChange(key: key, revision: change.revision, isDeletion: change.isDelete))
                 }
-                (passed, steps) = (last.position, steps + run.count)
+                (earlier, passed) = (last, last.position)
+                found.steps += run.count
+                if found.changes.count / 2 >= kept {
+                    found.trim(to: countMax)
+                    kept = max(countMax, found.changes.count)
+                }
             }
         }
-        return steps <= stepsMax ? found.sorted { $0.revision < $1.revision } : nil
+        guard found.steps <= stepsMax else { return nil }
+        found.trim(to: countMax)
+        return found
     }
 
     /// One revision has many records if it is that of a transaction.

@@ -81,24 +81,43 @@ extension Keyspace {
     /// Ids and times to live of all leases, by id; `remainingTTLSeconds` is the last checkpoint,
     /// or the granted time when there was none. Clocks are the `Lessor`'s business.
     ///
-    /// - Parameter refusal: why there is no answer, if it says so of the keys of any lease.
+    /// - Parameter refusal: why there is no answer, if it says so of a key of any lease.
     public func leases(
-        _ refusal: (([Bytes]) -> StoreError?)? = nil
+        _ refusal: ((Bytes) -> StoreError?)? = nil
     ) -> Result<[LeaseStatus], StoreError> {
         read { view throws(KeyspaceError) in
             let leases = try view.leases()
             guard let refusal else { return .success(leases) }
             for lease in leases {
-                if let error = refusal(try view.keys(ofLease: lease.id)) { return .failure(error) }
+                if let error = try view.refusal(ofKeysOf: lease.id, refusal) {
+                    return .failure(error)
+                }
             }
             return .success(leases)
         }
     }
 
-    /// One lease, with its keys if asked for.
+    /// The first refusal that one of a lease's keys gets. A lease that is gone has none.
+    package func refusal(ofKeysOf lease: Int64, _ refusal: (Bytes) -> StoreError?) -> StoreError? {
+        let result: Result<Void, StoreError> = read { view throws(KeyspaceError) in
+            try view.refusal(ofKeysOf: lease, refusal).map { .failure($0) } ?? .success(())
+        }
+        guard case .failure(let error) = result else { return nil }
+        return error
+    }
+
+    /// One lease, with its keys if asked for and if the budget has room for them.
     public func lease(_ id: Int64, keys: Bool) -> Result<LeaseStatus, StoreError> {
         read { view throws(KeyspaceError) in
             guard let entry = try view.lease(id) else { return .failure(.leaseNotFound) }
+            if keys, options.budget != nil {
+                var left: Int = options.answerBytesLeft
+                try view.visitKeys(ofLease: id) { key in
+                    left -= key.count
+                    return left >= 0
+                }
+                guard left >= 0 else { return .failure(.tooManyRequests) }
+            }
             return .success(
                 LeaseStatus(
                     id: id, grantedTTLSeconds: entry.grantedTTLSeconds,

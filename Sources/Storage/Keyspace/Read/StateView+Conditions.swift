@@ -6,7 +6,7 @@ extension StateView {
     func holds(_ compare: Compare) throws(KeyspaceError) -> Bool {
         var holds = true
         var isEmpty = true
-        unsafe try scanCurrent(compare.range) { _, entry throws(KeyspaceError) in
+        unsafe try scanUnordered(compare.range) { _, entry throws(KeyspaceError) in
             isEmpty = false
             holds = try compare.holds(entry, self)
             return holds

@@ -12,31 +12,9 @@ extension StateView {
             _ = try visit(range.start, entry)
             return
         }
-        var walk = try HistoryWalk(self, range, at: revision)
-        var next = unsafe try walk.next()
-        while let found = unsafe next {
-            if unsafe !KeyName.isLong(found.name) {
-                if let state = unsafe found.state {
-                    guard unsafe try visit(KeyName.shortKey(found.name), state) else { return }
-                }
-                unsafe next = try walk.next()
-                continue
-            }
-            // Long keys whose names stand together do so in the order of their hashes.
-            let bucket = unsafe Bytes(found.name[..<KeyName.bucketBytes])
-            var keys: [IndexedKey] = []
-            while let found = unsafe next, unsafe found.name.starts(with: bucket) {
-                if let state = unsafe found.state {
-                    keys.append(
-                        IndexedKey(key: unsafe try key(ofName: found.name), entry: state))
-                }
-                unsafe next = try walk.next()
-            }
-            keys.sort { isOrderedBefore($0.key, $1.key) }
-            for item in keys where range.contains(item.key) {
-                guard try visit(item.key, item.entry) else { return }
-            }
-        }
+        unsafe try scan(
+            range, { key, entry throws(KeyspaceError) in unsafe try visit(key.bytes, entry) },
+            begin: { rest throws(KeyspaceError) in try HistoryWalk(self, rest, at: revision) })
     }
 
     /// The newest change of a key that is not after `revision`, as history alone has it.

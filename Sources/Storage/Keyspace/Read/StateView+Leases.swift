@@ -11,13 +11,10 @@ extension StateView {
         return try LeaseEntry(decoding: bytes, id: id)
     }
 
-    /// In key order; about `limit` of them, from the first on.
-    package func keys(ofLease id: Int64, limit: Int = .max) throws(KeyspaceError) -> [Bytes] {
+    /// In key order.
+    package func keys(ofLease id: Int64) throws(KeyspaceError) -> [Bytes] {
         var keys: [Bytes] = []
         try visitKeys(ofLease: id) { key in
-            if keys.count >= limit, KeyName.mayPart(keys[keys.count - 1], from: key) {
-                return false
-            }
             keys.append(key)
             return true
         }
@@ -27,20 +24,20 @@ extension StateView {
 
     /// In the order of their names, until `visit` answers false.
     func visitKeys(ofLease id: Int64, _ visit: (Bytes) -> Bool) throws(KeyspaceError) {
-        let start = LeaseEntry.key(id)
-        try checkNeighbours(of: start, in: .leaseKeys)
-        var cursor = unsafe try cursor(tables.leaseKeys)
-        var next = unsafe try withRaw(start) { raw throws(KeyspaceError) in
-            unsafe try cursor.seek(atLeast: raw)
+        var walk = try LeaseWalk(self, id)
+        while let name = unsafe try walk.nextName(), visit(unsafe try key(ofName: name)) {}
+    }
+
+    /// The first refusal that one of a lease's keys gets.
+    func refusal(
+        ofKeysOf lease: Int64, _ refusal: (Bytes) -> StoreError?
+    ) throws(KeyspaceError) -> StoreError? {
+        var found: StoreError?
+        try visitKeys(ofLease: lease) { key in
+            found = refusal(key)
+            return found == nil
         }
-        while let found = unsafe next {
-            // The one behind the last too: it may be another's, or a damaged one.
-            unsafe try Self.verify(found.key, found.value, in: .leaseKeys)
-            guard unsafe LeaseEntry.id(of: found.key) == id else { break }
-            let name = unsafe UnsafeRawBufferPointer(rebasing: found.key.dropFirst(8))
-            guard visit(unsafe try key(ofName: name)) else { break }
-            unsafe next = try cursor.next(after: found.key)
-        }
+        return found
     }
 
     /// By id.

@@ -7,15 +7,17 @@ struct IndexedKey: Sendable {
     var entry: IndexEntry
 }
 
-/// A key that a scan found: the name of a short one in the map, or the key. Must not outlive the
-/// visit.
+/// A key that a scan found: the name of a short one in the map, a long one there, or the key. Must
+/// not outlive the visit.
 @unsafe package enum FoundKey {
     case short(name: UnsafeRawBufferPointer)
+    case long(MappedKey)
     case held(Bytes)
 
     var count: Int {
         switch unsafe self {
         case .short(let name): unsafe KeyName.shortKeyCount(name)
+        case .long(let key): unsafe key.count
         case .held(let key): key.count
         }
     }
@@ -23,6 +25,7 @@ struct IndexedKey: Sendable {
     package var bytes: Bytes {
         switch unsafe self {
         case .short(let name): unsafe KeyName.shortKey(name)
+        case .long(let key): unsafe key.bytes
         case .held(let key): key
         }
     }
@@ -35,6 +38,12 @@ struct IndexedKey: Sendable {
         }
         return unsafe try withRaw(bytes, body)
     }
+}
+
+/// Walks over the names of some keys in a table, in order.
+protocol NameWalk: ~Copyable {
+    /// The next name, and the state of its key.
+    mutating func nextKey() throws(KeyspaceError) -> (UnsafeRawBufferPointer, IndexEntry)?
 }
 
 extension StateView {
@@ -61,25 +70,47 @@ extension StateView {
             _ = unsafe try visit(.held(range.start), entry)
             return
         }
+        unsafe try scan(range, visit) { rest throws(KeyspaceError) in try CurrentWalk(self, rest) }
+    }
+
+    /// The same in the order of the names, which takes one pass over any number of long keys.
+    func scanUnordered(
+        _ range: KeyRange, _ visit: (FoundKey, IndexEntry) throws(KeyspaceError) -> Bool
+    ) throws(KeyspaceError) {
+        if case .single = range.end { return unsafe try scanCurrent(range, visit) }
         var walk = try CurrentWalk(self, range)
-        var next = unsafe try walk.first()
-        while let found = unsafe next {
-            if unsafe KeyName.isLong(found.key) {
-                let bucket = unsafe Bytes(found.key.prefix(KeyName.bucketBytes))
-                var keys: [IndexedKey] = []
-                while let found = unsafe next, unsafe found.key.starts(with: bucket) {
-                    let entry = unsafe try IndexEntry.decode(
-                        found.value, under: found.key, in: .current)
-                    keys.append(
-                        IndexedKey(key: unsafe try key(ofName: found.key), entry: entry))
-                    unsafe next = try walk.next()
-                }
-                guard unsafe try visitLong(&keys, range, visit) else { return }
-                continue
+        while let (name, entry) = unsafe try walk.nextKey() {
+            if unsafe !KeyName.isLong(name) {
+                guard unsafe try visit(.short(name: name), entry) else { return }
+            } else if case let key = unsafe try key(ofName: name), range.contains(key) {
+                guard unsafe try visit(.held(key), entry) else { return }
             }
-            let entry = unsafe try IndexEntry.decode(found.value, under: found.key, in: .current)
-            guard unsafe try visit(.short(name: found.key), entry) else { return }
-            unsafe next = try walk.next()
+        }
+    }
+
+    /// Visits the keys of a walk in their order, until `visit` answers false.
+    ///
+    /// - Parameter begin: makes a walk for what is left of the range.
+    func scan<Walk: NameWalk & ~Copyable>(
+        _ range: KeyRange, _ visit: (FoundKey, IndexEntry) throws(KeyspaceError) -> Bool,
+        begin: (KeyRange) throws(KeyspaceError) -> Walk
+    ) throws(KeyspaceError) {
+        var rest: Bytes? = range.start
+        passes: while let start: Bytes = rest.take() {
+            let range = KeyRange(start: start, end: range.end)
+            var walk: Walk = try begin(range)
+            var group = unsafe LongKeyGroup()
+            while let (name, entry) = unsafe try walk.nextKey() {
+                if unsafe group.isEnded(by: name) {
+                    guard unsafe try group.drain(self, rest: &rest, visit) else { continue passes }
+                }
+                if unsafe KeyName.isLong(name) {
+                    unsafe try group.add(name, entry, in: range, self)
+                } else {
+                    guard unsafe try visit(.short(name: name), entry) else { return }
+                }
+            }
+            if unsafe !group.isEmpty { _ = unsafe try group.drain(self, rest: &rest, visit) }
         }
     }
 
@@ -118,18 +149,6 @@ extension StateView {
             unsafe next = try cursor.next(after: found.key)
         }
         return count
-    }
-
-    /// Long keys whose names stand together do so in the order of their hashes.
-    private func visitLong(
-        _ keys: inout [IndexedKey], _ range: KeyRange,
-        _ visit: (FoundKey, IndexEntry) throws(KeyspaceError) -> Bool
-    ) throws(KeyspaceError) -> Bool {
-        keys.sort { isOrderedBefore($0.key, $1.key) }
-        for item in keys where range.contains(item.key) {
-            guard unsafe try visit(.held(item.key), item.entry) else { return false }
-        }
-        return true
     }
 }
 

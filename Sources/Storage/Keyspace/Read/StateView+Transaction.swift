@@ -48,6 +48,22 @@ extension StateView {
         try answerBytes(of: path, path.readsItself ? PutSizes(path) : nil)
     }
 
+    /// What counts towards the limit on answers without being in the answer: the values that the
+    /// puts of older entries keep.
+    func countedKeptBytes(of path: TransactionPath) throws(KeyspaceError) -> Int {
+        var sum: Int = 0
+        for step in path.steps {
+            switch step {
+            case .put(let put)
+            where put.ignoresValue && put.isKeptValueCounted && !put.wantsPrevious:
+                sum += try answerBytes(of: RangeRequest(.key(put.key)), nil)
+            case .transaction(let path): sum += try countedKeptBytes(of: path)
+            case .put, .range, .deleteRange: break
+            }
+        }
+        return sum
+    }
+
     private func answerBytes(
         of path: TransactionPath, _ puts: PutSizes?
     ) throws(KeyspaceError) -> Int {
@@ -55,7 +71,7 @@ extension StateView {
         for step in path.steps where sum <= Limits.transactionAnswerBytesMax {
             switch step {
             case .range(let request): sum += try answerBytes(of: request, puts)
-            case .put(let put) where put.wantsPrevious || put.ignoresValue:
+            case .put(let put) where put.wantsPrevious:
                 sum += try answerBytes(of: RangeRequest(.key(put.key)), nil)
             case .deleteRange(let request) where request.wantsPrevious:
                 sum += try answerBytes(of: RangeRequest(request.range), puts)

@@ -12,7 +12,15 @@ package import LMDB
     /// The writer's, which outlives the view. Readers copy views often, and count no references.
     private let pulse: Unmanaged<Pulse>?
 
+    /// As `Keyspace.Options.deletedKeysPerPage`.
+    var keysPerPage: Int = StateView.usualKeysPerPage
+
+    static let usualKeysPerPage: Int = 1024
+
     package var state: Keyspace.State { stored.state }
+
+    /// Long keys with a common beginning that a scan sorts at a time, at about 200 bytes each.
+    var longKeysPerPass: Int { 32 * min(keysPerPage, .max / 32) }
 
     /// A view for the writer, which knows the state.
     @unsafe package init(
@@ -111,6 +119,9 @@ package import LMDB
             throw KeyspaceError(error)
         }
     }
+
+    /// Counts work for the writer's pulse that no cursor counts.
+    func noteStep() { unsafe pulse?.takeUnretainedValue().step() }
 
     package func cursor(_ database: Database) throws(KeyspaceError) -> TableCursor {
         do {

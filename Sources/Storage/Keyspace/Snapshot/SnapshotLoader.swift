@@ -154,18 +154,22 @@ struct SnapshotLoader {
     private func attachLeases(
         _ applier: Applier, _ path: String
     ) throws(KeyspaceError) {
-        var attached: [(key: Bytes, lease: Int64)] = []
-        unsafe try applier.view.scanCurrent(.all) { key, entry in
-            if entry.lease != 0 { attached.append((unsafe key.bytes, entry.lease)) }
-            return true
-        }
-        for item in attached {
-            guard leases.contains(item.lease) else {
-                throw KeyspaceError(
-                    .badSnapshot,
-                    "\(path): \(item.key.readable) is on lease \(item.lease), which is not there")
+        var rest: KeyRange? = .all
+        while let range: KeyRange = rest.take() {
+            var page = KeyPage(of: range, in: applier.view)
+            unsafe try applier.view.scanCurrent(range) { key, entry in
+                unsafe entry.lease == 0 || page.add(key, entry)
             }
-            try applier.attach(item.key, to: item.lease)
+            for (held, entry) in page.items {
+                let key: Bytes = try applier.view.key(held)
+                guard leases.contains(entry.lease) else {
+                    throw KeyspaceError(
+                        .badSnapshot,
+                        "\(path): \(key.readable) is on lease \(entry.lease), which is not there")
+                }
+                try applier.attach(key, to: entry.lease)
+            }
+            rest = page.rest
         }
     }
 }

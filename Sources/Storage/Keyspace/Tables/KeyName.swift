@@ -28,12 +28,6 @@ package enum KeyName {
 
     package static func isLong(_ key: Bytes) -> Bool { escapedCount(key) > shortBytesMax }
 
-    /// Whether a page of keys may end between these two. Long keys that stand together are sorted
-    /// together, and at least half of the bytes that they have in common are the keys' own.
-    static func mayPart(_ key: Bytes, from next: Bytes) -> Bool {
-        !isLong(key) || !next.starts(with: key.prefix(shortBytesMax / 2))
-    }
-
     /// Calls `body` with a buffer that begins with the key's name and has `room` bytes behind it,
     /// and with the bytes of the name.
     package static func with<Value>(

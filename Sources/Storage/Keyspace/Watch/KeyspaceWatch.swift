@@ -1,4 +1,5 @@
 import Basics
+import Synchronization
 
 /// A watcher that is pulled: it holds a position, not events. `Store.WatchStream` says more.
 public final class KeyspaceWatch: WatchStream {
@@ -30,6 +31,8 @@ public final class KeyspaceWatch: WatchStream {
     let request: WatchRequest
     let hub: WatchHub
     let progress: HubGuarded<Progress>
+    /// Before this revision it reads all records, because the index has not paid off.
+    let triesIndexAt: Atomic<Int64> = Atomic(0)
     /// Lives as long as this.
     private let place: WatchPlace?
 

@@ -1,10 +1,16 @@
 import Basics
 import LMDB
+import Synchronization
 
 /// One turn of a watcher that is behind.
 struct HistoryTurn {
     /// Records that one turn looks at, so that many watchers that are behind take turns.
     static let recordsMax: Int = 4096
+    /// A step in the index may take as long as so many records.
+    static let recordsPerStep: Int = 8
+    /// Steps in the index that one turn takes, and the changes that it looks for.
+    static let stepsMax: Int = 32_768
+    static let changesMax: Int = 128
 
     enum Found {
         case batch(WatchBatch)
@@ -37,20 +43,44 @@ extension StateView {
             return .failure(.compacted(at: state.compactRevision))
         }
         // The index knows the state before a revision only if that is not compacted.
-        if turn.watch.request.range.end == .single, turn.position > state.compactRevision,
-            let batch: WatchBatch = try eventsOfKey(turn)
-        {
-            return .batch(batch)
+        if turn.position > state.compactRevision {
+            if turn.watch.request.range.end == .single {
+                if let batch: WatchBatch = try eventsOfKey(turn) { return .batch(batch) }
+            } else if let found: HistoryTurn.Found = try eventsOfRange(turn) {
+                return found
+            }
         }
         return try eventsOfRecords(turn)
     }
 
-    private func eventsOfRecords(_ turn: HistoryTurn) throws(KeyspaceError) -> HistoryTurn.Found {
+    /// The same at the cost of the range's keys and changes; nil if the records are cheaper.
+    private func eventsOfRange(_ turn: HistoryTurn) throws(KeyspaceError) -> HistoryTurn.Found? {
+        let left = Int(clamping: state.revision - turn.position)
+        let stepsMax: Int = min(HistoryTurn.stepsMax, left / HistoryTurn.recordsPerStep)
+        guard stepsMax > 1, turn.position >= turn.watch.triesIndexAt.load(ordering: .relaxed)
+        else { return nil }
+        let index: IndexedChanges? = try indexedChanges(
+            in: [turn.watch.request.range], after: turn.position - 1, through: state.revision,
+            stepsMax, countMax: HistoryTurn.changesMax)
+        var found: HistoryTurn.Found?
+        if let index { found = try eventsOfRecords(turn, only: index) }
+        let cost = Int64((index?.steps ?? stepsMax) * HistoryTurn.recordsPerStep)
+        if case .batch(let batch) = found, batch.revision - turn.position >= cost { return found }
+        // So searches that do not pay off add at most a quarter to the walk.
+        turn.watch.triesIndexAt.store(turn.position.saturatingAdd(4 * cost), ordering: .relaxed)
+        return found
+    }
+
+    /// - Parameter index: The walk leaves out the commits that have none of these changes.
+    private func eventsOfRecords(
+        _ turn: HistoryTurn, only index: IndexedChanges? = nil
+    ) throws(KeyspaceError) -> HistoryTurn.Found {
+        var wanted: ArraySlice<KeyChange> = index?.changes[...] ?? []
         var batch = WatchBatch(events: [], revision: state.revision)
         var (bytes, seen): (Int, Int) = (0, 0)
         // The commit that the last record belongs to, and what was found before it.
         var (start, end): (RecordPosition, Int64) = (.none, turn.position - 1)
-        var earlier: (events: Int, bytes: Int) = (0, 0)
+        var earlier: (events: Int, bytes: Int, end: Int64) = (0, 0, end)
         var walk = try RecordWalk(self, from: RecordPosition(revision: turn.position, sub: 0))
         while let step = unsafe try walk.next() {
             let record: Record = unsafe step.record
@@ -59,8 +89,19 @@ extension StateView {
                     batch.revision = end
                     break
                 }
+                if let index {
+                    wanted = wanted.drop { $0.revision <= end }
+                    guard let next: Int64 = wanted.first?.revision else {
+                        batch.revision = max(end, index.through)
+                        break
+                    }
+                    if next > record.position.revision {
+                        walk = try RecordWalk(self, from: RecordPosition(revision: next, sub: 0))
+                        continue
+                    }
+                }
+                earlier = (batch.events.count, bytes, end)
                 (start, end) = (record.position, record.commitEnd)
-                earlier = (batch.events.count, bytes)
             }
             seen += 1
             guard turn.watch.wants(record) else { continue }
@@ -75,7 +116,7 @@ extension StateView {
                 return .large(LargeCommit(start: mark, revision: end, watch: turn.watch))
             }
             batch.events.removeSubrange(earlier.events...)
-            batch.revision = start.revision - 1
+            batch.revision = earlier.end
             break
         }
         return .batch(batch)

@@ -9,6 +9,8 @@ public struct ClusterVersion: Sendable, Hashable, Comparable, CustomStringConver
     public static var initial: ClusterVersion { ClusterVersion(rawValue: 4) }
     /// Entries may have deltas in place of values.
     public static var entryDeltas: ClusterVersion { ClusterVersion(rawValue: 8) }
+    /// The values that a transaction keeps need not count as its answer.
+    static var uncountedKeptValues: ClusterVersion { ClusterVersion(rawValue: 8) }
     /// Snapshots may have format 4.
     static var quickSnapshots: ClusterVersion { ClusterVersion(rawValue: 8) }
     /// The highest that this program supports.

@@ -16,10 +16,10 @@ struct SpaceWatch {
     var bufferBytesMax: UInt64 = .max
     /// How much the keyspace may leave unpacked, because nobody misses that room.
     var spareBytes: Int64 = .max
-    /// Deleting many keys might take more room than there is.
-    var isTightForDeletions: Bool = false
-    /// The room of the large deletions that were admitted, until that entry is applied.
-    var promised: (bytes: Int64, until: UInt64) = (0, 0)
+    /// A command might take more room than there is, by the keys that it deletes or keeps.
+    var measuresGrowth: Bool = false
+    /// The room of such commands that were admitted, until about their entries are applied.
+    var promised: [(bytes: Int64, until: UInt64)] = []
     var shrinkAtTick: UInt64 = 0
     /// The replica takes no part in Raft until it has space. It is out of service, and no request
     /// waits in it.
