@@ -64,6 +64,7 @@ extension ReplicaDirectory {
         for file in try logFiles() + snapshotIndexes().map(snapshot(index:)) {
             try FileSystem.remove(file)
         }
+        do { try removeKeyspace() } catch { throw ReplicaFailure(wrapping: error) }
         try ReplicaOpening.seed(
             directory: path, snapshot: restoredSnapshot, clusterID: clusterID, name: name,
             members: members)

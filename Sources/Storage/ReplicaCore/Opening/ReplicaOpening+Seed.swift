@@ -16,6 +16,9 @@ extension ReplicaOpening {
         var cluster = ClusterMembers(initial: members)
         if let membership { cluster.membership = membership }
         let directory = ReplicaDirectory(path)
+        guard !FileSystem.exists(directory.keyspaceFile) else {
+            throw ReplicaFailure(nil, "\(directory.keyspace) is not empty: it holds a keyspace")
+        }
         try directory.prepare()
         do {
             let header = try SnapshotFile.restore(
