@@ -17,13 +17,16 @@ package struct RetentionService: Sendable {
     let directory: String
     /// What the replica's keyspace file may grow to.
     let fileBytesMax: @Sendable () -> Int?
+    /// What the deletion of all its keys would take.
+    let deletionBytes: @Sendable () -> UInt64?
     let log: Logger
 
     package init(
         seconds: @escaping @Sendable () -> UInt64, store: any Store, directory: String,
-        fileBytesMax: @escaping @Sendable () -> Int?, log: Logger
+        fileBytesMax: @escaping @Sendable () -> Int?,
+        deletionBytes: @escaping @Sendable () -> UInt64?, log: Logger
     ) {
-        self.fileBytesMax = fileBytesMax
+        (self.fileBytesMax, self.deletionBytes) = (fileBytesMax, deletionBytes)
         (self.seconds, self.store, self.directory, self.log) = (seconds, store, directory, log)
     }
 
@@ -84,6 +87,7 @@ package struct RetentionService: Sendable {
         var room = StoreRoom(status, disk: ReplicaDirectory.tightest(of: disks))
         room.snapshotBytes = snapshotBytes
         room.fileBytesMax = UInt64(clamping: fileBytesMax() ?? .max)
+        room.deletionBytes = deletionBytes() ?? 0
         guard room.diskShortage != nil else { return room }
         do {
             let budget: DiskBudget = try await onThread { [directory] in

@@ -360,7 +360,8 @@ package struct ServerProcess {
         let retention = RetentionService(
             seconds: { settings?.historySeconds ?? flag ?? 0 },
             store: store, directory: replicaPath,
-            fileBytesMax: { running.keyspace?.fileBytesMax }, log: log)
+            fileBytesMax: { running.keyspace?.fileBytesMax },
+            deletionBytes: { running.keyspace?.deletionReserve() }, log: log)
         await withTaskGroup(of: Void.self) { tasks in
             if let plane {
                 tasks.addTask { await plane.runPlugins(group, isOnEtcd: false, until: stop) }
