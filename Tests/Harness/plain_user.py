@@ -31,7 +31,8 @@ class PlainUser(contextlib.ExitStack):
         self.mount("-t", "tmpfs", "tmpfs", "/dev/net")
         run(["mknod", "-m", "666", "/dev/net/tun", "c", "10", "200"])
         programs.mkdir()
-        for name, path in ("martlet", MARTLET), ("kubectl", shutil.which(KUBECTL)):
+        for name, path in {"martlet": MARTLET, "martlet-shim": MARTLET + "-shim",
+                           "kubectl": shutil.which(KUBECTL)}.items():
             (programs / name).touch()
             self.mount("--bind", path, programs / name)
         self.environment = {"HOME": str(self.home), "PATH": f"{programs}:/usr/bin:/bin"}
