@@ -7,6 +7,7 @@
 #include <stdlib.h>
 #include <string.h>
 #include <sys/socket.h>
+#include <sys/time.h>
 #include <sys/un.h>
 
 static const char *variable(const char *name) {
@@ -14,8 +15,13 @@ static const char *variable(const char *name) {
     return value ? value : "";
 }
 
-// 11 is the code for "try again later".
+static int is_removal(void) { return strcmp(variable("CNI_COMMAND"), "DEL") == 0; }
+
+// A sandbox must be able to stop without the agent. Its link goes with its namespace, and containerd
+// repeats the call when the agent removes the sandbox, which frees the addresses.
 static int refuse(const char *step, int error) {
+    if (is_removal()) return 0;
+    // 11 is the code for "try again later".
     printf("{\"code\":11,\"msg\":\"cannot %s the node agent: %s\"}\n", step, strerror(error));
     return 1;
 }
@@ -34,6 +40,11 @@ int cni_forward(const char *path) {
     if (length >= sizeof text) return refuse("reach", EMSGSIZE);
 
     int agent = socket(AF_UNIX, SOCK_SEQPACKET | SOCK_CLOEXEC, 0);
+    if (is_removal()) {
+        struct timeval limit = {.tv_sec = 2};
+        setsockopt(agent, SOL_SOCKET, SO_SNDTIMEO, &limit, sizeof limit);
+        setsockopt(agent, SOL_SOCKET, SO_RCVTIMEO, &limit, sizeof limit);
+    }
     if (agent < 0 || connect(agent, (struct sockaddr *)&address, sizeof address) != 0 ||
         send(agent, text, length, MSG_NOSIGNAL) < 0) {
         return refuse("reach", errno);

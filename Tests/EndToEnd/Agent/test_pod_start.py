@@ -139,6 +139,18 @@ class Network(Node):
         self.cluster.stop()
         self.assertFalse(self.state.exists())
 
+    def test_a_sandbox_can_stop_while_the_agent_stands_still(self):
+        self.start()
+        _, addresses = self.connect("martlet", "a")
+        agent = self.cluster.pid("node-1")
+        os.kill(agent, signal.SIGSTOP)
+        try:
+            self.call("martlet", "DEL", "a")
+            self.assertEqual(self.taken(), set(addresses))
+        finally:
+            os.kill(agent, signal.SIGCONT)
+        wait_for("the address is free", lambda: not self.taken())
+
 
 class Crun(Node):
     def handler(self, name):
