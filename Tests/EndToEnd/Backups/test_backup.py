@@ -102,7 +102,7 @@ class BackupTests(unittest.TestCase):
         self.assertRegex(martlet("status", place).out,
                          "(?m)^backup +WARNING .*config set backup-repository")
         self.assertIn("is intact, with 2 backups", martlet("backup", "verify", folder, place).out)
-        shutil.rmtree(folder)
+        folder.rename(self.folder / "moved")
         wait_for("a new repository", lambda: own_backups(folder))
         martlet("backup", "now", place)
 
@@ -328,10 +328,10 @@ class BackupTests(unittest.TestCase):
 
 
 class SetUpTests(unittest.TestCase):
-    def start(self, *flags):
+    def start(self, *flags, env=None):
         self.cluster = Cluster(replicas=1, nodes=0, flags=list(flags))
         self.addCleanup(self.cluster.close)
-        self.cluster.up()
+        self.cluster.up(env=env)
         self.data = pathlib.Path(self.cluster.directory)
         self.place = f"--data-dir={self.data}"
 
@@ -345,6 +345,22 @@ class SetUpTests(unittest.TestCase):
         martlet("backup", "restore", "-n", "default", "--yes", self.place)
         self.cluster.kubectl("get", "configmap", "kept")
         self.assertRegex(martlet("status", self.place).out, "(?m)^backup +ok .*only on request")
+
+    def test_a_repository_that_is_removed_during_a_turn_comes_back_with_its_password(self):
+        folder = pathlib.Path(self.enterContext(tempfile.TemporaryDirectory()))
+        (folder / "restic").write_text(f"""#!/bin/sh
+            case "$*" in *" unlock"*) [ ! -L {folder}/armed ] || {{
+                mv "$(readlink {folder}/armed)" {folder}/moved; rm {folder}/armed; }} ;;
+            esac
+            exec {shutil.which("restic")} "$@"
+            """)
+        (folder / "restic").chmod(0o755)
+        self.start(*FLAGS, env={"PATH": f"{folder}:{os.environ['PATH']}"})
+        martlet("backup", "now", self.place)
+        (folder / "armed").symlink_to(self.data / "backups")
+        made = martlet("backup", "now", self.place).out.split("#")[1].strip()
+        self.assertTrue((folder / "moved/repository/config").exists())
+        self.assertIn(made, own_backups(self.data / "backups"))
 
     def test_a_requested_backup_outlasts_the_count(self):
         self.start(*FLAGS, "--backup-keep=1")

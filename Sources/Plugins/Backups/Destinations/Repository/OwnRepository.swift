@@ -28,14 +28,19 @@ package struct OwnRepository: Sendable {
             throw HostError(
                 "\(passwordPath) is missing; put it back, or move \(location) away to begin anew")
         }
+        try save(password: Base64.encode((0..<33).map { _ in .random(in: .min ... .max) }))
+    }
+
+    private func save(password: String) throws {
         try Files.makeDirectories(Files.folder(of: location))
-        let secret: Bytes = (0..<33).map { _ in .random(in: .min ... .max) }
-        try Files.save(passwordPath, text: Base64.encode(secret) + "\n", mode: 0o600)
+        try Files.save(passwordPath, text: password + "\n", mode: 0o600)
         try Files.syncFolder(of: passwordPath)
     }
 
-    /// Replaces the key file of a new repository with one that costs no time to open.
-    func replaceKey(using restic: Restic) throws {
+    /// Gives a new repository its password file, and a key file that costs no time to open.
+    func finishCreation(by restic: Restic) throws {
+        // The backup folder may have been removed since restic got the password.
+        if try !Files.isPresent(passwordPath) { try save(password: restic.password) }
         let folder: String = location + "/keys"
         let password: String = try BackupSettings.password(inFile: passwordPath)
         let old: [String] = try Files.entries(folder)

@@ -46,7 +46,7 @@ struct RepositoryWriter: Sendable {
             }
             try requireRoom()
             try restic.run(["init"], patience: Restic.transferPatience)
-            try own?.replaceKey(using: restic)
+            try own?.finishCreation(by: restic)
         }
     }
 

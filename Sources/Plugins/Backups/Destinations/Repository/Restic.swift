@@ -13,7 +13,7 @@ package final class Restic: Sendable {
 
     /// An absolute path, `s3:URL` or `rclone:REMOTE:PATH`.
     package let location: String
-    private let password: String
+    let password: String
     private let workFolder: String?
     private let state: Locked<(running: ProgramPipe?, isCancelled: Bool)> = Locked((nil, false))
 
