@@ -24,7 +24,9 @@ extension Raft {
 
     /// When the shell must call `setClock` and `takeReady` at the latest, so that a held append
     /// leaves. Nil if none is held.
-    public var pacingDeadline: UInt64? { role == .leader ? pacing.deadline : nil }
+    public var pacingDeadline: UInt64? {
+        mutating get { role == .leader ? pacing.deadline : nil }
+    }
 
     /// Whether a member's next append waits, in which case `pacingDeadline` covers it.
     mutating func holdsAppend(_ slot: Int) -> Bool {

@@ -36,8 +36,10 @@ extension Raft {
 
     /// Every round asks until there is nothing: no Ready is made to find that out.
     private var hasWork: Bool {
-        !output.isEmpty || log.hasUnwritten || isBallotUnwritten || leaderChange != reported
-            || mayApply && log.hasUnapplied
+        mutating get {
+            !output.isEmpty || log.hasUnwritten || isBallotUnwritten || leaderChange != reported
+                || mayApply && log.hasUnapplied
+        }
     }
 
     /// Nothing is applied to a state that is to be replaced.

@@ -12,6 +12,9 @@ import Basics
 ///
 /// Writes of the log are asynchronous: what a replica promises (votes, acknowledgements, its own
 /// share of a quorum) waits for `persisted`, everything else does not.
+///
+/// The getters that every round calls are `mutating` although they change nothing, because the
+/// compiler copies the whole value for any other.
 public struct Raft: Sendable, Hashable {
     public internal(set) var configuration: Configuration
     public internal(set) var role: Role = .follower
@@ -129,14 +132,19 @@ public struct Raft: Sendable, Hashable {
 
     /// Whether this leader has no other member, not even a learner or one whose removal is under
     /// way, so that no other replica can commit or apply an entry before it does.
-    public var leadsAlone: Bool { peers.isEmpty && hasCommittedInTerm && isOnlyVoter }
+    public var leadsAlone: Bool {
+        mutating get { role == .leader && peers.isEmpty && hasCommittedInTerm && isOnlyVoter }
+    }
 
     /// Whether this is a leader with nothing under way: every member has the whole log, and its
     /// heartbeats only say that it is alive.
     public var isIdleLeader: Bool {
-        role == .leader && log.applied == log.lastIndex && log.persisted == log.lastIndex
-            && transferee == 0 && reads.newestNumber == 0 && !reads.hasWaiting
-            && peers.allSatisfy { $0.state == .replicate && $0.match == log.lastIndex }
+        mutating get {
+            let last: UInt64 = log.lastIndex
+            return role == .leader && log.applied == last && log.persisted == last
+                && transferee == 0 && reads.newestNumber == 0 && !reads.hasWaiting
+                && peers.allSatisfy { $0.state == .replicate && $0.match == last }
+        }
     }
 
     /// How far the other members are, by id; empty unless this is the leader.

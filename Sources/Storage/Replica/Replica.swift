@@ -141,12 +141,11 @@ public final class Replica: Sendable {
     public func propose(
         _ command: Command, bytesMax: Int, _ done: @escaping Completion<CommandResult>
     ) {
-        let payload = command.encode()
-        guard payload.count <= bytesMax else { return done(.failure(.requestTooLarge)) }
-        var write = PendingWrite(
-            payload: payload, deadline: deadline(), metrics: configuration.settings.metrics,
-            done: done)
-        write.command = command
+        guard
+            let write = PendingWrite(
+                command, bytesMax: bytesMax, deadline: deadline(),
+                metrics: configuration.settings.metrics, done: done)
+        else { return done(.failure(.requestTooLarge)) }
         shared.submit(.write(write))
     }
 

@@ -16,16 +16,19 @@ extension ReplicaCore {
             space.measuresGrowth = true
             if version.stored >= .uncountedKeptValues {
                 command = command.keepingAnyValues
-                write.payload = command.encode()
+                write.payload = []
             }
         }
-        guard write.payload.count >= settings.deltaValueBytesMin,
+        guard write.wholeBytes >= settings.deltaValueBytesMin,
             version.stored >= .entryDeltas || Mutant.isOn(.deltaBeforeVersion),
             cluster.alarms.isEmpty, isStateKnown,
             let short = keyspace.shortened(command, valueBytesMin: settings.deltaValueBytesMin)
-        else { return write }
+        else {
+            if write.payload.isEmpty { write.payload = command.encode() }
+            return write
+        }
         let writes: Int = 1 + queued.writes.count + waiting.count + asked.count
-        if writes * write.payload.count <= Self.sourceBytesMax { write.sources = short.sources }
+        if writes * write.wholeBytes <= Self.sourceBytesMax { write.sources = short.sources }
         write.payload = short.command.encode()
         return write
     }

@@ -16,7 +16,7 @@ extension ReplicaCore {
         for input in inputs {
             switch input {
             case .read, .question, .peerAnswers, .persisted, .committed: break
-            case .write(let write): bytes += write.payload.count
+            case .write(let write): bytes += write.wholeBytes
             case .messages(let messages):
                 for message in messages { bytes += message.entryBytes }
             case .peerRequests(_, let requests, _):

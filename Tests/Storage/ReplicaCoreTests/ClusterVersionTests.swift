@@ -37,9 +37,10 @@ import Testing
         notices.withLock { $0.count { $0.contains(text) } }
     }
 
-    @Test func `Deltas and newer snapshots come only once the version is stored`() throws {
+    @Test(arguments: [900, 20_000])
+    func `Deltas and newer snapshots come only once the version is stored`(bytes: Int) throws {
         let fixture = try start(leads: true)
-        let value = Bytes((0..<900).map { UInt8(truncatingIfNeeded: $0 * $0 >> 3) })
+        let value = Bytes((0..<bytes).map { UInt8(truncatingIfNeeded: $0 * $0 >> 3) })
         /// The bytes that the entry of an update leaves out.
         func update() throws -> Int {
             let found = try #require(fixture.environment.keyspace).range(RangeRequest(.key([1])))
@@ -48,9 +49,7 @@ import Testing
                 CommitRequest(
                     guards: [.modRevision(key: [1], equals: revision)],
                     mutations: [.put(key: [1], value: value, lease: 0)]))
-            guard case .write(var write) = fixture.write(command) else { return -1 }
-            write.command = command
-            try fixture.step([.write(write)])
+            try fixture.step([try #require(fixture.clientWrite(command))])
             try fixture.acknowledge()
             let entries = fixture.environment.messages.flatMap { message -> [Entry] in
                 if case .append(_, _, let entries, _) = message.body { entries } else { [] }
@@ -70,14 +69,30 @@ import Testing
         #expect(fixture.environment.keyspace?.hasOlderPeers.withLock { $0 } == false)
     }
 
+    @Test(arguments: [0, 4_095, 4_096, 16_383, 16_384, 70_000])
+    func `An update is refused by the exact length of its encoding`(bytes: Int) throws {
+        let fixture = try start(leads: true)
+        let value = Bytes(repeating: 7, count: bytes)
+        let commit = CommitRequest(
+            guards: [.modRevision(key: [1], equals: 5)],
+            mutations: [[1], [2]].map { .put(key: $0, value: value, lease: 0) })
+        let transaction = TransactionRequest(
+            compares: [[1], [2]].map { Compare(.key($0 as Bytes), .equal, .modRevision(5)) },
+            success: [[1], [2], [3]].map { .put(PutRequest(key: $0, value: value)) })
+        let stamped = Command.stamped(AuthStamp(user: [9], version: 1), .transaction(transaction))
+        for command in [.commit(commit), .transaction(transaction), stamped] {
+            let length = command.encode().count
+            #expect(fixture.clientWrite(command, bytesMax: length) != nil)
+            #expect(fixture.clientWrite(command, bytesMax: length - 1) == nil)
+        }
+    }
+
     @Test func `Kept values count as an answer until the version is stored`() throws {
         let fixture = try start(leads: true)
         let put = PutRequest(key: [1], value: [], ignoresValue: true)
         let command = Command.transaction(TransactionRequest(success: [.put(put)]))
         func proposed() throws -> Command? {
-            guard case .write(var write) = fixture.write(command) else { return nil }
-            write.command = command
-            try fixture.step([.write(write)])
+            try fixture.step([try #require(fixture.clientWrite(command))])
             try fixture.acknowledge()
             let entries = fixture.environment.messages.flatMap { message -> [Entry] in
                 if case .append(_, _, let entries, _) = message.body { entries } else { [] }

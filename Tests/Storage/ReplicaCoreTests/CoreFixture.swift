@@ -78,6 +78,12 @@ final class CoreFixture {
             ) { _ in })
     }
 
+    func clientWrite(_ command: Command, bytesMax: Int = .max) -> ReplicaInput? {
+        let deadline = now.advanced(milliseconds: 60_000)
+        return PendingWrite(command, bytesMax: bytesMax, deadline: deadline, done: { _ in })
+            .map(ReplicaInput.write)
+    }
+
     /// What becomes of a command comes into the box, which is empty until then.
     func propose(_ command: Command) throws -> Locked<Result<CommandResult, StoreError>?> {
         let answer = Locked<Result<CommandResult, StoreError>?>(nil)

@@ -51,15 +51,13 @@ extension Simulation {
         let world = OneThread(self)
         switch operations[operation].request {
         case .command(let command):
-            let payload = operations[operation].payload ?? []
-            var write = PendingWrite(payload: payload, deadline: deadline) { result in
+            let write = PendingWrite(command, bytesMax: .max, deadline: deadline) { result in
                 switch result {
                 case .success(let result): world.value.reply(operation, .result(result), of: number)
                 case .failure(let error): world.value.reply(operation, .failed(error))
                 }
             }
-            write.command = command
-            tell(replica, .write(write))
+            if let write { tell(replica, .write(write)) }
         case .range(let request) where request.isSerializable:
             let found = replica.process?.environment.keyspace?.range(request) ?? .failure(.noLeader)
             switch found {

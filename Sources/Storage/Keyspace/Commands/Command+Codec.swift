@@ -7,6 +7,7 @@ extension Command {
     static let versionWithOrigin: UInt8 = 3
     /// Where the time stands, and its length.
     static let stamp: Range<Int> = 1..<9
+    private static let largeUpdateBytesMin: Int = 4096
 
     private enum Tag: UInt8 {
         case nothing = 0
@@ -24,6 +25,19 @@ extension Command {
         writer.writeLittleEndian(UInt64(0))
         write(to: &writer)
         return writer.bytes
+    }
+
+    /// The length of `encode()`, found without copying the values that deltas may replace. Nil if
+    /// they are so small that encoding is cheaper.
+    public var encodedBytesOfLargeUpdate: Int? {
+        guard encodedBytesEstimate >= Self.largeUpdateBytesMin else { return nil }
+        let puts: [GuardedPut] = guardedPuts
+        let valueBytes: Int = puts.reduce(0) { sum, put in
+            // An empty value takes one byte for its length.
+            sum + UInt64(put.value.count).varintBytes - 1 + put.value.count
+        }
+        guard valueBytes >= Self.largeUpdateBytesMin else { return nil }
+        return valueBytes + replacing(puts.map { ($0.position, []) }).encode().count
     }
 
     private func write(to writer: inout ByteWriter) {

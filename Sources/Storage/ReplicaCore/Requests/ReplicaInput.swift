@@ -45,9 +45,12 @@ public enum ReplicaInput: Sendable {
 }
 
 public struct PendingWrite: Sendable {
+    /// Empty for a large update until the core has looked for deltas in it.
     public var payload: Bytes
+    /// The length of the payload without deltas.
+    public private(set) var wholeBytes: Int
     /// What the payload encodes, until the core has looked for deltas in it.
-    public var command: Command?
+    var command: Command?
     /// Of the payload's deltas.
     var sources: [DeltaSource] = []
     public var deadline: MonotonicTime
@@ -59,11 +62,24 @@ public struct PendingWrite: Sendable {
         payload: Bytes, deadline: MonotonicTime, metrics: ReplicaMetrics? = nil,
         done: @escaping @Sendable (Result<CommandResult, StoreError>) -> Void
     ) {
-        self.payload = payload
+        (self.payload, wholeBytes) = (payload, payload.count)
         self.deadline = deadline
         self.metrics = metrics
         completion = done
         metrics?.proposalBegan()
+    }
+
+    /// A client's write. Fails if the command's encoding is larger than `bytesMax`.
+    public init?(
+        _ command: Command, bytesMax: Int, deadline: MonotonicTime, metrics: ReplicaMetrics? = nil,
+        done: @escaping @Sendable (Result<CommandResult, StoreError>) -> Void
+    ) {
+        let measured: Int? = command.encodedBytesOfLargeUpdate
+        let payload: Bytes = measured == nil ? command.encode() : []
+        let bytes: Int = measured ?? payload.count
+        guard bytes <= bytesMax else { return nil }
+        self.init(payload: payload, deadline: deadline, metrics: metrics, done: done)
+        (self.command, wholeBytes) = (command, bytes)
     }
 
     /// Answers whoever waits; once.
