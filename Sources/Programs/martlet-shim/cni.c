@@ -17,8 +17,8 @@ static const char *variable(const char *name) {
 
 static int is_removal(void) { return strcmp(variable("CNI_COMMAND"), "DEL") == 0; }
 
-// A sandbox must be able to stop without the agent. Its link goes with its namespace, and containerd
-// repeats the call when the agent removes the sandbox, which frees the addresses.
+// A sandbox must be able to stop without the agent. Its link goes with its namespace. The agent
+// frees its addresses when it removes the sandbox, or when it starts and finds the sandbox gone.
 static int refuse(const char *step, int error) {
     if (is_removal()) return 0;
     // 11 is the code for "try again later".

@@ -126,11 +126,16 @@ class Network(Node):
         self.assertEqual(self.taken(), set())
 
         self.idle("before")
+        # containerd does not know this sandbox, as if its removal had missed the agent.
+        self.connect("martlet", "e")
         os.kill(self.cluster.pid("node-1"), signal.SIGKILL)
         self.idle("after")
         (self.state / "plugins/agent.sock").unlink()
         self.event("node-1", "RuntimeRepaired: the CNI configuration")
         self.idle("repaired")
+        shutil.rmtree(self.state / "tmp")
+        wait_for("exec", lambda: self.cluster.kubectl(
+            "exec", "repaired", "--", "true", check=False).code == 0)
         names = "before", "after", "repaired"
         addresses = {self.status(name)["podIP"] for name in names}
         self.assertEqual((len(addresses), self.taken()), (3, addresses))

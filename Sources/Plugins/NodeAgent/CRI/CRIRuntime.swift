@@ -223,9 +223,16 @@ public final class CRIRuntime: ContainerRuntime {
     }
 
     private func adopt() async throws {
-        let dead: [String] = try await client.sandboxes(labels: [:])
-            .filter { $0.state != .sandboxReady }.map(\.id)
-        do { try await onThread { try Attachments.removeTorn(of: Set(dead)) } } catch {
+        let all: [CRIPodSandbox] = try await client.sandboxes(labels: [:])
+        let known = Set(all.map(\.id))
+        let dead = Set(all.filter { $0.state != .sandboxReady }.map(\.id))
+        let plugin: NetworkPlugin? = daemon.map { NetworkPlugin(network, addresses: $0.addresses) }
+        do {
+            try await onThread {
+                try plugin?.removeAll(except: known)
+                try Attachments.removeTorn(of: dead)
+            }
+        } catch {
             log.warning("cannot check the CNI records of ended sandboxes: \(error)")
         }
         let found: [CRIPodSandbox] = try await client.sandboxes(labels: mapping.selector())

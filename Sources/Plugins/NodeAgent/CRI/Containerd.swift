@@ -119,6 +119,7 @@ public final class Containerd: Sendable {
     /// plugin. Blocking.
     func restoreFiles() throws -> Bool {
         if !Files.exists(files.run) { try files.prepare() }
+        try Files.makeDirectories(files.run + "/tmp", mode: 0o711)
         if !Files.exists(files.config) { try state.value.configuration.write() }
         try SandboxSeccomp.keep(in: files)
         let hadPlugins: Bool = plugins?.isIntact ?? true

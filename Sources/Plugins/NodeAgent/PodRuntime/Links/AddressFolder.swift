@@ -44,13 +44,19 @@ package final class AddressFolder: Sendable {
     /// Frees all addresses of this owner.
     package func release(_ owner: String) throws {
         try lock.withLock { _ in
-            for name in try Files.entriesIfPresent(path) where IPAddress(name) != nil {
-                // host-local adds the name of the interface, after CR and LF.
-                let text: String? = try Files.readTextIfPresent("\(path)/\(name)")
-                guard text?.utf8.prefix(while: { $0 != 0x0d }).elementsEqual(owner.utf8) == true
-                else { continue }
-                Files.remove("\(path)/\(name)")
-            }
+            for record in try records() where record.owner == owner { Files.remove(record.path) }
+        }
+    }
+
+    func owners() throws -> Set<String> { Set(try records().map(\.owner)) }
+
+    private func records() throws -> [(path: String, owner: String)] {
+        try Files.entriesIfPresent(path).compactMap { name in
+            guard IPAddress(name) != nil, let text = try Files.readTextIfPresent("\(path)/\(name)")
+            else { return nil }
+            // host-local adds the name of the interface, after CR and LF.
+            let owner = String(decoding: text.utf8.prefix { $0 != 0x0d }, as: UTF8.self)
+            return ("\(path)/\(name)", owner)
         }
     }
 

@@ -23,11 +23,19 @@ package struct NetworkPlugin: Sendable {
             guard ["ADD", "DEL"].contains(lines[1]) else {
                 throw HostError("CNI_COMMAND must be ADD or DEL, not \"\(lines[1])\"")
             }
-            guard lines[2].utf8.count >= Self.linkDigits, lines[2].allSatisfy(\.isHexDigit) else {
+            guard Self.isSandbox(lines[2]) else {
                 throw HostError("CNI_CONTAINERID is not the id of a sandbox")
             }
             (plugin, isRemoval) = (lines[0], lines[1] == "DEL")
             (sandbox, namespace) = (lines[2], lines[3])
+        }
+
+        fileprivate init(removing sandbox: String) {
+            (plugin, isRemoval, self.sandbox, namespace) = (NetworkPlugin.name, true, sandbox, "")
+        }
+
+        fileprivate static func isSandbox(_ name: String) -> Bool {
+            name.utf8.count >= linkDigits && name.allSatisfy(\.isHexDigit)
         }
 
         /// As many as the name of an interface has room for.
@@ -94,6 +102,14 @@ package struct NetworkPlugin: Sendable {
         return [
             "cniVersion": Self.version, "interfaces": .array(interfaces), "ips": .array(entries),
         ]
+    }
+
+    /// Makes up for the removals that have missed the agent. containerd does not repeat one for a
+    /// sandbox that it has forgotten, such as one whose start was cancelled.
+    package func removeAll(except sandboxes: Set<String>) throws {
+        for owner in try addresses.owners().subtracting(sandboxes) where Call.isSandbox(owner) {
+            try remove(Call(removing: owner))
+        }
     }
 
     /// The addresses are free only once no interface has them.
