@@ -86,6 +86,37 @@ class PlanTests(Simulated):
     def effects(self, item):
         return sorted(pod["effect"] for pod in item["pods"])
 
+    def test_a_namespace_that_another_owns_keeps_its_workloads(self):
+        owner = self.cluster.get_json("namespace", self.namespace("parent"))["metadata"]
+        child = plain("v1", "Namespace", "child")
+        child["metadata"]["ownerReferences"] = [
+            {"apiVersion": "v1", "kind": "Namespace", "name": "parent", "uid": owner["uid"]}]
+        self.apply(child, workload("web", 1, namespace="child"))
+        self.addCleanup(self.cluster.kubectl, "delete", "namespace", "child")
+        self.wait_ready(1, "child")
+        web = self.plan(objects=[workload("web", 2, namespace="child")])["web"]
+        self.assertEqual(web["ready"], {"before": 1, "lowest": 1, "after": 2})
+
+    def test_a_policy_finds_its_parameters_in_another_namespace(self):
+        space, group = self.namespace("guarded"), "admissionregistration.k8s.io/v1"
+        self.apply(workload("web", 1, namespace=space), plain(
+            "v1", "ConfigMap", "allowed", self.namespace("rules"), data={"prefix": "web:"}))
+        self.wait_ready(1, space)
+        self.apply(plain(group, "ValidatingAdmissionPolicy", "images", spec={
+            "paramKind": {"apiVersion": "v1", "kind": "ConfigMap"},
+            "matchConstraints": {"resourceRules": [{
+                "apiGroups": [""], "apiVersions": ["v1"], "operations": ["CREATE"],
+                "resources": ["pods"]}]},
+            "validations": [{"expression": "object.spec.containers.all("
+                                           "one, one.image.startsWith(params.data.prefix))"}]}))
+        self.addCleanup(self.cluster.kubectl, "delete", "validatingadmissionpolicy", "images")
+        for action, image, code in ("Deny", "web:2", 0), ("Allow", "other:1", 1):
+            self.apply(plain(group, "ValidatingAdmissionPolicyBinding", "images", spec={
+                "policyName": "images", "validationActions": ["Deny"], "paramRef": {
+                    "name": "allowed", "namespace": "rules", "parameterNotFoundAction": action}}))
+            self.plan(objects=[workload("web", 1, image=image, namespace=space)], code=code)
+        self.cluster.kubectl("delete", "validatingadmissionpolicybinding", "images")
+
     def test_a_rollout_and_what_stops_one(self):
         space = self.namespace("rollout")
         self.apply(workload("web", 3, namespace=space))

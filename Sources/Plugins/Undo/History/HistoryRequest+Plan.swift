@@ -48,6 +48,15 @@ extension HistoryRequest {
     func rehearse(_ question: PlanQuestion, _ past: Past) async throws(APIError) -> JSON {
         guard let planner else { throw .unknownPath }
         var question: PlanQuestion = question
+        // Admission reads a policy's parameters whenever a trial creates a pod.
+        for kind: ResourceKind in [
+            .validatingAdmissionPolicyBinding, .mutatingAdmissionPolicyBinding,
+        ] {
+            for binding in try await past.objects(kind, in: "", maySkip: { _ in true }) {
+                let home: String? = binding.json.path("spec", "paramRef", "namespace")?.stringValue
+                if let home, !home.isEmpty { question.namespaces.insert(home) }
+            }
+        }
         if let namespaces: Set<String> = TrialReach(question).namespaces {
             let report: JSON = try await planner(user.tenant) { () async throws(APIError) in
                 try await PartialCopy.complete(question, in: namespaces, past).bytes

@@ -37,7 +37,8 @@ package struct PlanQuestion: Sendable {
     /// The manifests, as admission has let them through.
     package var changes: [Stored] = []
     package var deletions: [Stored] = []
-    /// Of the manifests, also of those that change nothing, and of the pods on the nodes below.
+    /// Of the manifests, also of those that change nothing, of the pods on the nodes below, and of
+    /// the parameters of admission policies.
     package var namespaces: Set<String> = []
     /// Whether the report is to name the pods that the change replaces or leaves behind.
     package var checksUndo: Bool = false

@@ -42,6 +42,7 @@ struct PartialCopy {
         ["metadata", "annotations"], ["metadata", "deletionTimestamp"], ["spec", "claimRef"],
         ["spec", "csi"], ["status", "phase"],
     ])
+    private static let owners: Excerpt = Excerpt([["metadata", "ownerReferences"]])
     private static let claimedVolume: Excerpt = Excerpt([["spec", "volumeName"]])
     private static let podVolumes: Excerpt = Excerpt([
         ["metadata", "name"], ["metadata", "namespace"], ["spec", "volumes"],
@@ -145,6 +146,23 @@ struct PartialCopy {
             if let stored: KeyValue = namespaces[name] { try copy.add(stored) }
         }
         try await read(.serviceAccount, in: homes.subtracting(reach))
+        try addOwners(among: namespaces.filter { !homes.contains($0.key) })
+    }
+
+    /// Adds those of these Namespaces that own a copied object, which a trial would else collect.
+    private mutating func addOwners(among namespaces: [String: KeyValue]) throws(APIError) {
+        var absent: [String: KeyValue] = namespaces
+        var unread: [Bytes] = copy.objects(in: .all).map { $0.value }
+        while let value: Bytes = unread.popLast() {
+            let links: JSON? = Self.owners.json(of: value).path("metadata", "ownerReferences")
+            for owner in links?.elements ?? [] where owner["kind"] == "Namespace" {
+                guard let name: String = owner["name"]?.stringValue,
+                    let stored: KeyValue = absent.removeValue(forKey: name)
+                else { continue }
+                try copy.add(stored)
+                unread.append(stored.value)
+            }
+        }
     }
 
     /// Returns, by the keys of their claims, the volumes that it has left out: those that are bound
