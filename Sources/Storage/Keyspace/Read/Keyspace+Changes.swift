@@ -41,7 +41,7 @@ extension StateView {
     fileprivate func changes(_ request: ChangeRequest) throws(KeyspaceError) -> [KeyChange]? {
         guard request.after < request.through else { return [] }
         let (ranges, low, high) = (request.ranges, request.after, try roundedUp(request.through))
-        let walk: Int = Int(high - low) * (1 + ranges.count / Self.comparisonsPerStep)
+        let walk = Int(high - low) * (1 + ranges.count / Self.comparisonsPerStep)
         let stepsMax: Int = min(walk, request.stepsMax)
         if let found = try indexedChanges(in: ranges, after: low, through: high, stepsMax) {
             return found.changes

@@ -78,7 +78,7 @@ private struct DeletionCost {
         }
         let (current, history): (Int64, Int64) = try (bytes(tables.current), bytes(tables.history))
         // Counting the buffer's keys would take a search for each.
-        let keys: Int64 = Int64(filedKeys) + max(0, current - filedBytes) / Self.entryBytes
+        let keys = Int64(filedKeys) + max(0, current - filedBytes) / Self.entryBytes
         let indexes: Int64 = try current + history + bytes(tables.leaseKeys)
         perKey = Self.deletedKeyBytes + min(Self.pageBytes, history / max(1, keys))
         perLongKey = min(

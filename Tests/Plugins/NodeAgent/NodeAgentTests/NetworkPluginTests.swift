@@ -18,7 +18,7 @@ import Testing
         var owners: [IPAddress: String] = [:]
         var next: Int = 0
         for _ in 0..<60 {
-            let owner: String = String(repeating: "a", count: Int.random(in: 1...6, using: &random))
+            let owner = String(repeating: "a", count: Int.random(in: 1...6, using: &random))
             let addresses = AddressFolder(folder)
             guard Int.random(in: 0..<3, using: &random) > 0 else {
                 try addresses.release(owner)

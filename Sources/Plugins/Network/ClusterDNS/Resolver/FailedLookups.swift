@@ -17,7 +17,7 @@ package struct FailedLookups: Sendable {
         /// Whether a name in wire format has the same first label.
         func isFor(_ other: Span<UInt8>) -> Bool {
             let own: Span<UInt8> = name.span
-            let length: Int = Int(own[0]) + 1
+            let length = Int(own[0]) + 1
             let count: Int = min(own.count, length)
             guard count == min(other.count, length) else { return false }
             for index in 0..<count where own[index] != other[index] { return false }

@@ -53,7 +53,7 @@ final class Removals {
     }
 
     private func prefersLookup(after revision: Int64) -> Bool {
-        let cost: Int64 = Int64(lookedUp.count + 1) * Past.revisionsPerDeletion
+        let cost = Int64(lookedUp.count + 1) * Past.revisionsPerDeletion
         return past.index != nil && revision < floor
             && cost <= past.newest - max(revision, past.oldest)
     }
