@@ -118,6 +118,7 @@ let cModules: [Target] = [
     system("CJemalloc", "jemalloc", apt: "libjemalloc-dev"),
     // Of glibc's development files: `libcrypt-dev` comes with `libc6-dev`.
     .systemLibrary(name: "CCrypt", path: "Sources/Support/CCrypt"),
+    .systemLibrary(name: "CTimer", path: "Sources/Support/CTimer"),
     .target(name: "CMartlet", path: "Sources/Support/CMartlet"),
     // Replaces a call of the C library in the tests that link it.
     .target(name: "CClockWatch", path: "Sources/Support/CClockWatch"),
@@ -198,7 +199,7 @@ let modules: [Target] = [
     // Reads, checks and salvages keyspace files and snapshots from outside a replica.
     module("Storage/KeyspaceInspection", "ReplicaCore"),
     // Threads and peer transport around that core.
-    module("Storage/Replica", "HTTP ReplicaCore Logging NIOCore NIOPosix NIOSSL NIOTLS"),
+    module("Storage/Replica", "CTimer HTTP ReplicaCore Logging NIOCore NIOPosix NIOSSL NIOTLS"),
     // The store protocol on a replica in this process.
     module("Storage/LocalStore", "Replica"),
     // The files that a store is recovered from.

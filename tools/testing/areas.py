@@ -18,7 +18,7 @@ class Area:
 AREAS: dict[str, Area] = {
     "store": Area(
         "test_etcdctl",
-        "Libraries/MartletSimulation/ Support/CClockWatch/ "
+        "Libraries/MartletSimulation/ Support/CClockWatch/ Support/CTimer/ "
         "Storage/ Libraries/MartletStore/ Programs/Inspection/ Etcd/Housekeeping/ "
         "Programs/CLI/Store/ Support/Basics/ Support/Disks/ Support/CLMDB/ Support/CMartlet/ "
         "Support/CZlib/ Support/CZstd/ Support/CJemalloc/ Support/CRing/ Support/Watchdog/"),

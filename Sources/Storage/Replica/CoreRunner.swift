@@ -9,25 +9,25 @@ import ReplicaCore
 /// reads a message and writes the answer without waking another thread.
 final class CoreRunner: @unchecked Sendable {
     // Sendable because `core` and `batch` belong to one thread at a time. They change hands through
-    // `words`, or go to whoever ends the inbox's `whenFilled`.
+    // `alarm`, or go to whoever ends the inbox's `whenFilled`.
 
     /// The loop reads no sockets between rounds that follow one another at once.
     private static let loopRoundsMax: Int = 4
 
-    /// What the loop tells the replica's thread.
+    /// Why the replica's thread gets the core back.
     private enum Word {
-        /// It has the core back: interrupted, stopping, or with the next inputs in `batch`.
+        /// The core is interrupted or stopping, or the next inputs are in `batch`.
         case returned
         case failed(ReplicaFailure)
-        /// A round is due before it would wake up.
-        case sooner
+        /// The core rests, and a round is due.
+        case due
     }
 
+    /// What `timer` is set for. It is set only under this lock.
     private struct Alarm {
         /// `core.nextRound` when the core last came to rest.
-        var due: MonotonicTime = MonotonicTime(nanoseconds: 0)
-        /// When the replica's thread looks at `due` again; nil for not until it is told to.
-        var look: MonotonicTime? = MonotonicTime(nanoseconds: 0)
+        var due: MonotonicTime?
+        var word: Word?
     }
 
     private let core: ReplicaCore
@@ -37,17 +37,19 @@ final class CoreRunner: @unchecked Sendable {
     private let onFailure: @Sendable (ReplicaFailure) -> Void
     private var batch: [ReplicaInput] = []
     private let use: ExclusiveUse = ExclusiveUse()
-    private let words: Mailbox<Word> = Mailbox(limit: .max)
+    private let timer: WakeTimer
     private let alarm: Locked<Alarm> = Locked(Alarm())
 
     init(
         _ core: ReplicaCore, _ directory: ReplicaDirectory, _ inbox: Mailbox<ReplicaInput>,
-        _ transport: PeerTransport, _ onFailure: @escaping @Sendable (ReplicaFailure) -> Void
+        _ transport: PeerTransport, _ timer: WakeTimer,
+        _ onFailure: @escaping @Sendable (ReplicaFailure) -> Void
     ) {
         self.core = core
         self.directory = directory
         self.inbox = inbox
         self.transport = transport
+        self.timer = timer
         self.onFailure = onFailure
     }
 
@@ -84,39 +86,39 @@ final class CoreRunner: @unchecked Sendable {
     private func rest() -> Bool {
         guard !core.hasMore else { return false }
         let due: MonotonicTime = core.nextRound
-        let (rests, isSooner): (Bool, Bool) = alarm.withLock { alarm in
+        return alarm.withLock { alarm in
             let rests: Bool = inbox.whenFilled(gathers: core.gathersReads) {
                 self.transport.loop.run { self.runOnLoop() }
             }
-            guard rests else { return (false, false) }
-            alarm.due = due
-            if let look = alarm.look, look <= due { return (true, false) }
-            alarm.look = due
-            return (true, true)
+            if rests, exchange(&alarm.due, with: due) != due { timer.set(due) }
+            return rests
         }
-        if isSooner { words.sendAlways(.sooner) }
-        return rests
     }
 
     /// Returns with the core, as `Word.returned` describes.
     private func waitForCore() throws(ReplicaFailure) {
-        var heard: [Word] = []
         while true {
-            let (isTaken, look): (Bool, MonotonicTime?) = alarm.withLock { alarm in
-                let isDue: Bool = alarm.due <= .now()
-                let isTaken: Bool = isDue && inbox.cancelWhenFilled()
-                alarm.look = isDue && !isTaken ? nil : alarm.due
-                return (isTaken, alarm.look)
+            timer.wait()
+            let word: Word? = alarm.withLock { alarm in
+                guard let due: MonotonicTime = alarm.due else { return alarm.word.take() }
+                guard due <= .now() else { return nil }
+                // If the loop has the core, it sets the timer again when it lets go.
+                alarm.due = nil
+                return inbox.cancelWhenFilled() ? .due : nil
             }
-            if isTaken { return inbox.takeWaiting(into: &batch) }
-            words.take(into: &heard, until: look)
-            for word in heard {
-                switch word {
-                case .returned: return
-                case .failed(let failure): throw failure
-                case .sooner: break
-                }
+            switch word {
+            case .returned?: return
+            case .failed(let failure)?: throw failure
+            case .due?: return inbox.takeWaiting(into: &batch)
+            case nil: break
             }
+        }
+    }
+
+    private func handBack(_ word: Word) {
+        alarm.withLock { alarm in
+            alarm = Alarm(due: nil, word: word)
+            timer.set(MonotonicTime(nanoseconds: 0))
         }
     }
 
@@ -124,12 +126,12 @@ final class CoreRunner: @unchecked Sendable {
         assertOwner(transport.loop.eventLoop.inEventLoop)
         inbox.takeWaiting(into: &batch)
         guard rounds < Self.loopRoundsMax, core.isShort(batch) else {
-            return words.sendAlways(.returned)
+            return handBack(.returned)
         }
         do throws(ReplicaFailure) { try step(isBrief: true) } catch {
-            return words.sendAlways(.failed(error))
+            return handBack(.failed(error))
         }
-        guard !core.isStopping, !core.isInterrupted else { return words.sendAlways(.returned) }
+        guard !core.isStopping, !core.isInterrupted else { return handBack(.returned) }
         // Behind the writes to the peers: what comes in during those makes one round.
         transport.loop.run {
             if !self.rest() { self.runOnLoop(after: rounds + 1) }

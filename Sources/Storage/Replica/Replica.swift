@@ -42,7 +42,7 @@ public final class Replica: Sendable {
     public static func start(
         _ configuration: ReplicaConfiguration
     ) throws(ReplicaFailure) -> Replica {
-        let shared = ReplicaShared()
+        let (shared, timer) = (ReplicaShared(), try WakeTimer())
         if configuration.isArchived { shared.archivedIndex = 0 }
         let directory = ReplicaDirectory(configuration.directory)
         let lock = try HeldDirectory(directory)
@@ -80,7 +80,7 @@ public final class Replica: Sendable {
         let core = ReplicaCore(
             configuration.settings, opened, environment: shell, now: MonotonicTime.now())
         let onFailure = configuration.onFailure
-        let runner = CoreRunner(core, opened.directory, shared.inbox, transport) { failure in
+        let runner = CoreRunner(core, opened.directory, inbox, transport, timer) { failure in
             let failure = directory.noteDamage(of: failure)
             directory.noteFailure(failure)
             onFailure(failure)
