@@ -123,19 +123,22 @@ extension Simulation {
             // A learner that lost its directory may have been made a voter meanwhile.
             activeReplicas.allSatisfy({ ($0.process?.core.memberID ?? $0.lastMemberID) != 0 }),
             replicas.allSatisfy({ $0.files.syncsUntilFailure == nil }),
-            // Who is gone clears no alarm.
+            // Who is gone clears no alarm, and one may be on its way.
             lastLowDisk == 0 || now > lastLowDisk + 10_000_000,
             // A change under way may need everybody else.
             let members = knownMembers, members.all.count == activeReplicas.count,
             members.joining.isEmpty, now > lastChurn + 10_000_000
         else { return }
         var spare = random.below((members.voters.count - 1) / 2 + 1)
+        let alarmed: [UInt64] = replicas.flatMap { $0.process?.environment.status.alarms ?? [] }
+            .map(\.memberID)
         while spare > 0 {
             let replica = drawReplica()
             if replica.isGone { continue }
+            spare -= 1
+            if alarmed.contains(replica.lastMemberID) { continue }
             end(replica)
             replica.isGone = true
-            spare -= 1
         }
     }
 
