@@ -28,7 +28,8 @@ extension Raft {
         /// False only in tests, for comparison.
         public var savesMessages: Bool = true
         /// While writes follow each other within this time, a member gets at most one append in it
-        /// that nobody waits for. 0 turns that off; otherwise the shell heeds `pacingDeadline`.
+        /// that nobody waits for. Slow commits stretch it (`Pacing`). 0 turns that off; otherwise
+        /// the shell heeds `pacingDeadline`.
         public var pacingNanoseconds: UInt64 = 0
 
         public init(

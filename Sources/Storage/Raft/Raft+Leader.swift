@@ -35,7 +35,7 @@ extension Raft {
         }
         appendOwn(entries)
         if configuration.pacingNanoseconds > 0 {
-            pacing.proposed(at: clock, period: configuration.pacingNanoseconds)
+            pacing.proposed(first, at: clock, leastPeriod: configuration.pacingNanoseconds)
         }
         return .accepted(firstIndex: first, term: term)
     }
@@ -120,6 +120,7 @@ extension Raft {
         guard log.term(reached) == term || Mutant.isOn(.commitsOldTerm) else { return }
         uncommittedBytes -= log.cost(from: log.commit + 1, through: reached)
         log.commit(to: reached)
+        pacing.committed(through: reached, at: clock)
         noteLateVoters()
     }
 }

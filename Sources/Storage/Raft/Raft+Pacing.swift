@@ -4,14 +4,37 @@ import Basics
 /// and entries for a follower that the quorum does without. Such a follower then syncs and applies
 /// several writes at once. An append is only ever delayed, so no rule of Raft depends on this.
 struct Pacing: Sendable, Hashable {
+    /// The period is the time of so many commits, and at most so many times the configured one.
+    private static let commitsInPeriod: UInt64 = 12
+    private static let stretchMax: UInt64 = 4
+
     /// By the shell's clock; nil before the first proposal.
     private var proposedAt: UInt64?
+    /// The entry whose commit is being timed, or 0, and when it was proposed.
+    private var timedIndex: UInt64 = 0
+    private var timedSince: UInt64 = 0
+    /// From the proposal of the last timed entry to its commit.
+    private var commitNanoseconds: UInt64 = 0
     /// Writes count as frequent until then.
     private(set) var busyUntil: UInt64 = 0
     /// When the first append that is held must leave.
     var deadline: UInt64?
 
-    mutating func proposed(at now: UInt64, period: UInt64) {
+    /// On a slow disk or network, the configured period would not gather two writes.
+    func period(atLeast least: UInt64) -> UInt64 {
+        let longest: UInt64 = least * Self.stretchMax
+        return max(least, min(longest, min(longest, commitNanoseconds) * Self.commitsInPeriod))
+    }
+
+    mutating func committed(through index: UInt64, at now: UInt64) {
+        guard timedIndex > 0, index >= timedIndex else { return }
+        (timedIndex, commitNanoseconds) = (0, now - timedSince)
+    }
+
+    mutating func proposed(_ index: UInt64, at now: UInt64, leastPeriod: UInt64) {
+        // A lower index means that another leader has replaced the timed entry.
+        if timedIndex == 0 || index <= timedIndex { (timedIndex, timedSince) = (index, now) }
+        let period: UInt64 = period(atLeast: leastPeriod)
         let isFrequent: Bool = proposedAt.map { now - $0 < period } ?? false
         (proposedAt, busyUntil) = (now, isFrequent ? now.saturatingAdd(period) : 0)
     }
@@ -21,6 +44,8 @@ extension Raft {
     /// More than this is a large batch already.
     private static let heldEntriesMax: UInt64 = 128
     private static let heldBytesMax: Int = 256 << 10
+    /// So many entries are worth an append as soon as the configured period has passed.
+    private static let gatheredEntries: UInt64 = 5
 
     /// When the shell must call `setClock` and `takeReady` at the latest, so that a held append
     /// leaves. Nil if none is held.
@@ -31,11 +56,13 @@ extension Raft {
     /// Whether a member's next append waits, in which case `pacingDeadline` covers it.
     mutating func holdsAppend(_ slot: Int) -> Bool {
         guard clock < pacing.busyUntil else { return false }
-        let period: UInt64 = configuration.pacingNanoseconds
+        let least: UInt64 = configuration.pacingNanoseconds
+        let hasGathered: Bool = peers[slot].next + Self.gatheredEntries <= log.lastIndex + 1
+        let period: UInt64 = hasGathered ? least : pacing.period(atLeast: least)
         let end: UInt64 = peers[slot].sentAt.saturatingAdd(period)
         guard clock < end, isDispensable(slot) else { return false }
-        // Half a period later, so that the next write usually comes before the timer.
-        pacing.deadline = min(pacing.deadline ?? .max, end.saturatingAdd(period / 2))
+        // A little later, so that the next write usually comes before the timer.
+        pacing.deadline = min(pacing.deadline ?? .max, end.saturatingAdd(least / 2))
         return true
     }
 
@@ -52,9 +79,10 @@ extension Raft {
             && log.cost(from: next, through: log.lastIndex) < Self.heldBytesMax
     }
 
-    /// Notes the voters that the newest commit did without.
+    /// Notes the voters that the newest commit did without. A commit that has waited for a held
+    /// append comes after the writes' pause has begun, and must count too.
     mutating func noteLateVoters() {
-        guard clock < pacing.busyUntil else { return }
+        guard configuration.pacingNanoseconds > 0 else { return }
         for slot in peers.indices {
             peers[slot].wasLate =
                 peers[slot].match < log.commit && membership.isVoter(peers[slot].id)

@@ -97,6 +97,20 @@ import Testing
             }
         }
 
+        /// Writes one after the other, each with that many entries and that long to its commit.
+        /// Returns the most entries that the last member lacked after any of them.
+        @discardableResult
+        mutating func write(_ count: Int, entries: Int = 1, taking nanoseconds: UInt64) -> UInt64 {
+            (0..<count).reduce(0) { most, _ in
+                wait(100)
+                _ = replicas[0].raft.propose(Array(repeating: [1], count: entries))
+                drain()
+                wait(nanoseconds)
+                settle()
+                return max(most, replicas[0].raft.lastIndex - replicas[2].raft.lastIndex)
+            }
+        }
+
         /// Without a tick. Nothing reaches `silent`.
         mutating func settle(silent: UInt64 = 0) {
             repeat {
@@ -182,6 +196,31 @@ import Testing
         worlds[1].settleInTime()
         #expect(worlds[1].now <= lastWrite + 1500)
         #expect(worlds[1].replicas.allSatisfy { $0.applied == worlds[0].replicas[0].applied })
+    }
+
+    @Test func `Slow commits stretch the period, and quick ones end that`() {
+        var world = World(voters: 3, savesMessages: true, pacing: 1000)
+        #expect(world.write(100, taking: 700) == 4)
+        #expect(world.sent < 280)
+        let lastWrite = world.now
+        world.settleInTime()
+        #expect(world.now <= lastWrite + 4500)
+        #expect(world.replicas.allSatisfy { $0.applied == world.replicas[0].applied })
+        world.write(3, taking: 0)
+        let quickWrite = world.now
+        world.settleInTime()
+        #expect(world.now <= quickWrite + 1500)
+    }
+
+    @Test func `A stretched period holds back no large batch`() {
+        var world = World(voters: 3, savesMessages: true, pacing: 1000)
+        #expect(world.write(20, entries: 5, taking: 1000) == 0)
+    }
+
+    @Test func `Writes that are the longest period apart are not paced, however slow`() {
+        var world = World(voters: 3, savesMessages: true, pacing: 1000)
+        #expect(world.write(10, taking: 4000) == 0)
+        #expect(world.replicas[0].raft.pacingDeadline == nil)
     }
 
     @Test func `Writes that are a period apart are not paced`() {
