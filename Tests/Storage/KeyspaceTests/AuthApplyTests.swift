@@ -43,6 +43,25 @@ import Testing
         .transaction(TransactionRequest(success: [.put(key, "v", lease: lease)]))
     }
 
+    @Test(arguments: [false, true])
+    func anUpdateWithADeltaNeedsItsRight(isWatched: Bool) throws {
+        let fixture = try enabled()
+        let watch = isWatched ? fixture.keyspace.watch(WatchRequest(.all)) : nil
+        defer { withExtendedLifetime(watch) {} }
+        let text = String(repeating: "value ", count: 100)
+        let revision = try fixture.put("u/1", text)
+        let stamp = AuthStamp(user: Self.user, version: fixture.keyspace.auth.state.version)
+        let update = TransactionRequest(
+            compares: [Compare(.key("u/1"), .equal, .modRevision(revision))],
+            success: [.put("u/1", text + "more")])
+        let sent = try #require(
+            fixture.keyspace.shortened(.stamped(stamp, .transaction(update)), valueBytesMin: 1))
+        try change(.revokePermission(role: Self.user, .prefix("u/")), fixture)
+        let result = try fixture.apply(sent.command)
+        #expect("\(result)" == "\(CommandResult.transaction(.failure(.permissionDenied)))")
+        #expect(fixture.keyspace.revision == revision)
+    }
+
     @Test func aRightThatWasLostOnTheWayIsFoundMissing() throws {
         let fixture = try enabled()
         let version = fixture.keyspace.auth.state.version

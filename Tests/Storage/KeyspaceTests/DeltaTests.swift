@@ -93,15 +93,21 @@ extension SeededRandom {
             base.dropFirst(random.below(base.count)).prefix(random.below(900)) + [7]
         }
         let delta = try #require(ByteDelta.make(target, from: base, bytesMax: .max))
-        var builder = try #require(DeltaBuilder(delta, baseBytes: base.count, count: target.count))
-        var rest = base[...]
-        while !rest.isEmpty {
-            #expect(builder.value == nil)
-            let part = rest.prefix(random.below(400))
-            unsafe part.withUnsafeBytes { unsafe builder.take($0) }
-            rest.removeFirst(part.count)
+        let cuts = ([0, base.count] + (0..<12).map { _ in random.below(base.count) }).sorted()
+        let built = unsafe try base.withUnsafeBytes { raw in
+            let parts = unsafe zip(cuts, cuts.dropFirst()).map {
+                unsafe UnsafeRawBufferPointer(rebasing: raw[$0..<$1])
+            }
+            return unsafe try ValuePieces.with(delta, base: parts, count: target.count) {
+                unsafe $0.bytes
+            }
         }
-        #expect(builder.value == target)
+        #expect(built == target && ByteDelta.builds(target, delta, from: base))
+        #expect(!ByteDelta.builds(target + [0], delta, from: base))
+        guard !target.isEmpty else { return }
+        var other = target
+        other[random.below(other.count)] ^= 1
+        #expect(!ByteDelta.builds(other, delta, from: base))
     }
 
     @Test func instructionsGiveTheValueBackAndCostWhatChanged() throws {

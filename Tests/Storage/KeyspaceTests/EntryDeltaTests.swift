@@ -52,6 +52,56 @@ import Testing
         #expect(isSame && count > 15 && failed > 0)
     }
 
+    /// Such a member stores the value without putting it together.
+    @Test(arguments: 0..<12)
+    func `A member without watchers stores what the whole updates do`(seed: Int) throws {
+        let plain = try Fixture()
+        let short = try Fixture { if seed % 2 == 1 { $0.packing = .eager } }
+        var random = SeededRandom(seed: UInt64(seed))
+        var count = 0
+        for _ in 0..<60 {
+            let command = try loneUpdate(plain.keyspace, &random)
+            let sent = plain.keyspace.shortened(command, valueBytesMin: 1)?.command ?? command
+            let results = [try plain.apply(command), try short.apply(sent)]
+            #expect("\(results[0])" == "\(results[1])")
+            #expect(short.keyspace.hash == plain.keyspace.hash)
+            if sent != command { count += 1 }
+            if random.chance(1, in: 4) { try short.keyspace.sync() }
+            for _ in 0..<random.below(4) { try short.keyspace.packStep() }
+        }
+        let listeners = [plain, short].map {
+            Listener($0.keyspace.watch(WatchRequest(.all, startRevision: 1, wantsPrevious: true)))
+        }
+        for listener in listeners { listener.pull(bytesMax: .max) }
+        let isSame = listeners[0].results == listeners[1].results
+        #expect(isSame && count > 30 && short.keyspace.damage == nil)
+    }
+
+    /// Of values with several chunks. Some updates are refused, and some do more than a put.
+    private func loneUpdate(_ keyspace: Keyspace, _ random: inout SeededRandom) throws -> Command {
+        let key = Bytes(repeating: 97, count: [1, 40, 2500][random.below(3)])
+        let old = try keyspace.range(RangeRequest(.key(key))).get().keyValues.first
+        var value = old?.value ?? (0..<9000).map { _ in UInt8(random.below(4)) }
+        let place = random.below(value.count - 500)
+        value.replaceSubrange(
+            place..<place + random.below(500), with: value.prefix(random.below(500)) + [9])
+        var put = PutRequest(key: key, value: value)
+        var request = TransactionRequest(
+            compares: [Compare(.key(key), .equal, .modRevision(old?.modRevision ?? 0))],
+            success: [], failure: [.put("failed", "yes")])
+        switch random.below(12) {
+        case 0: put.lease = 77
+        case 1: put.wantsPrevious = true
+        case 2: request.compares.append(Compare(.key("absent"), .equal, .modRevision(1)))
+        case 3: request.failure += request.failure
+        default: break
+        }
+        request.success = [.put(put)]
+        let command = Command.transaction(request)
+        return random.chance(1, in: 2)
+            ? .stamped(AuthStamp(user: [], version: 0), command) : command
+    }
+
     private func edit(_ keyspace: Keyspace, _ random: inout SeededRandom) throws -> Command {
         var (commit, transaction) = (CommitRequest(mutations: []), TransactionRequest(success: []))
         for key in ["a", "b", "c"].map({ Bytes($0.utf8) }) where random.chance(2, in: 3) {

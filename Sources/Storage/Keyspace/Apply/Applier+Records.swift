@@ -11,23 +11,52 @@ extension Applier {
         following: UInt32 = 0, over existing: IndexEntry?,
         origin: (createRevision: Int64, version: Int64)? = nil
     ) throws(KeyspaceError) -> Event {
+        var event: Event = try write(
+            key, valueBytes: value.count, lease: lease, at: position, following: following,
+            over: existing, origin: origin
+        ) { applier, header throws(KeyspaceError) in
+            unsafe try withRaw(value) { raw throws(KeyspaceError) in
+                unsafe try applier.append(header, key, CollectionOfOne(raw), at: position)
+            }
+        }
+        event.keyValue.value = value
+        return event
+    }
+
+    /// The same without putting the value together, so the event lacks it.
+    mutating func write(
+        _ key: Bytes, _ value: ValuePieces, lease: Int64, at position: RecordPosition,
+        over existing: IndexEntry?
+    ) throws(KeyspaceError) -> Event {
+        unsafe try write(key, valueBytes: value.count, lease: lease, at: position, over: existing) {
+            applier, header throws(KeyspaceError) in
+            unsafe try applier.append(header, key, value.pieces, at: position)
+        }
+    }
+
+    /// - Parameter store: appends the record, and answers its hash.
+    private mutating func write(
+        _ key: Bytes, valueBytes: Int, lease: Int64, at position: RecordPosition,
+        following: UInt32 = 0, over existing: IndexEntry?,
+        origin: (createRevision: Int64, version: Int64)? = nil,
+        store: (borrowing Applier, RecordHeader) throws(KeyspaceError) -> UInt64
+    ) throws(KeyspaceError) -> Event {
         let previous = try loadPrevious(key, existing, at: position)
-        var header = RecordHeader(
-            keyBytes: UInt16(key.count), following: following, valueBytes: UInt32(value.count),
+        let header = RecordHeader(
+            keyBytes: UInt16(key.count), following: following, valueBytes: UInt32(valueBytes),
             createRevision: origin?.createRevision ?? existing?.createRevision
                 ?? position.revision,
             version: origin?.version ?? (existing?.version ?? 0) + 1, lease: lease,
             previousRevision: existing?.revision ?? 0, previousSub: existing?.sub ?? 0)
-        let hash = try append(&header, key, value, at: position)
+        let hash = try store(self, header)
         stored.note(hash, over: existing?.recordHash, isDelete: false)
-        if existing != nil { largestUpdateBytes = max(largestUpdateBytes, value.count) }
+        if existing != nil { largestUpdateBytes = max(largestUpdateBytes, valueBytes) }
         let entry = IndexEntry(position, header, hash: hash)
         if header.isInHistory { try addToHistory(entry, key) }
         try setCurrent(entry, key)
         if let old = existing?.lease, old != lease, old != 0 { try detach(key, from: old) }
         if lease != 0, existing?.lease != lease { try attach(key, to: lease) }
-        var keyValue = entry.keyValue(key)
-        keyValue.value = value
+        let keyValue = entry.keyValue(key)
         // A creation has no previous value, even if its transaction deleted the key first.
         let isCreation: Bool = keyValue.createRevision == keyValue.modRevision
         return Event(kind: .put, keyValue: keyValue, previous: isCreation ? nil : previous)
@@ -49,11 +78,11 @@ extension Applier {
         of key: Bytes, at position: RecordPosition, following: UInt32 = 0, _ existing: IndexEntry?
     ) throws(KeyspaceError) -> (event: Event, deletion: IndexEntry) {
         let previous = try loadPrevious(key, existing, at: position)
-        var header = RecordHeader(
+        let header = RecordHeader(
             flags: RecordHeader.deleteFlag, keyBytes: UInt16(key.count), following: following,
             valueBytes: 0, createRevision: 0, version: 0, lease: 0,
             previousRevision: existing?.revision ?? 0, previousSub: existing?.sub ?? 0)
-        let hash = try append(&header, key, [], at: position)
+        let hash = unsafe try append(header, key, EmptyCollection(), at: position)
         stored.note(hash, over: existing?.recordHash, isDelete: true)
         let keyValue = KeyValue(
             key: key, value: [], createRevision: 0, modRevision: position.revision, version: 0)
@@ -144,8 +173,12 @@ extension Applier {
 
     /// Writes a record in place, chunk by chunk, and answers its hash.
     private func append(
-        _ header: inout RecordHeader, _ key: Bytes, _ value: Bytes, at position: RecordPosition
+        _ header: RecordHeader, _ key: Bytes, _ value: some Sequence<UnsafeRawBufferPointer>,
+        at position: RecordPosition
     ) throws(KeyspaceError) -> UInt64 {
+        var pieces = value.makeIterator()
+        // What is left of the last of them.
+        var rest = unsafe UnsafeRawBufferPointer(start: nil, count: 0)[...]
         var hash = RecordHash(position)
         var offset = 0
         for number in 0..<RecordHeader.chunks(ofContentBytes: header.contentBytes) {
@@ -157,8 +190,18 @@ extension Applier {
             if isFirst { unsafe chunk.storeBytes(of: header, as: RecordHeader.self) }
             let inKey = min(offset, key.count)..<min(end, key.count)
             unsafe Self.copy(key[inKey], to: chunk, at: start)
-            let inValue = max(0, offset - key.count)..<max(0, end - key.count)
-            unsafe Self.copy(value[inValue], to: chunk, at: start + inKey.count)
+            var room = unsafe chunk[(start + inKey.count)...]
+            while unsafe !room.isEmpty {
+                if unsafe rest.isEmpty {
+                    guard let next = unsafe pieces.next() else {
+                        preconditionFailure("a value is shorter than its header says")
+                    }
+                    unsafe rest = next[...]
+                }
+                let part = unsafe UnsafeRawBufferPointer(rebasing: rest.prefix(room.count))
+                unsafe UnsafeMutableRawBufferPointer(rebasing: room).copyMemory(from: part)
+                unsafe (rest, room) = (rest.dropFirst(part.count), room.dropFirst(part.count))
+            }
             let checksum = unsafe Self.seal(chunk, chunkKey)
             hash.add(checksum: checksum, count: chunk.count)
             offset = end

@@ -5,7 +5,9 @@ extension Applier {
     mutating func apply(
         _ request: TransactionRequest
     ) throws(KeyspaceError) -> Result<TransactionResponse, StoreError> {
-        if let put = request.onlyPut { return try apply(put) }
+        if request.compares.isEmpty, request.failure.isEmpty, let put = request.onlyPutOnSuccess {
+            return unsafe try apply(put)
+        }
         do throws(StoreError) { try request.validate() } catch { return .failure(error) }
         let path = try view.choose(request)
         if let refusal = try view.refusal(of: path) { return .failure(refusal) }
@@ -25,16 +27,24 @@ extension Applier {
     }
 
     /// What most transactions are: one put that reads nothing.
-    private mutating func apply(
-        _ put: PutRequest
+    ///
+    /// - Parameter value: stands for the put's own, and only while no events are kept.
+    mutating func apply(
+        _ put: PutRequest, value: ValuePieces? = nil
     ) throws(KeyspaceError) -> Result<TransactionResponse, StoreError> {
         do throws(StoreError) { try put.validate() } catch { return .failure(error) }
         if let refusal = try view.refusal(of: put) { return .failure(refusal) }
         let position = RecordPosition(revision: revision + 1, sub: 0)
         let existing = try view.current(put.key)
-        let event = try write(put.key, put.value, lease: put.lease, at: position, over: existing)
+        if let value = unsafe value {
+            events.add(
+                unsafe try write(put.key, value, lease: put.lease, at: position, over: existing),
+                withoutValueBytes: unsafe value.count)
+        } else {
+            events.add(
+                try write(put.key, put.value, lease: put.lease, at: position, over: existing))
+        }
         stored.state.revision = position.revision
-        events.add(event)
         events.endCommit(first: revision, last: revision)
         return .success(
             TransactionResponse(
@@ -107,9 +117,9 @@ extension Applier {
 }
 
 extension TransactionRequest {
-    fileprivate var onlyPut: PutRequest? {
-        guard compares.isEmpty, failure.isEmpty, success.count == 1, case .put(let put) = success[0]
-        else { return nil }
+    /// Nil also if that put reads something.
+    var onlyPutOnSuccess: PutRequest? {
+        guard success.count == 1, case .put(let put) = success[0] else { return nil }
         return put.wantsPrevious || put.ignoresValue || put.ignoresLease ? nil : put
     }
 }

@@ -17,8 +17,9 @@ extension Keyspace {
         if batch.isEmpty { return [] }
         var results: [CommandResult] = []
         results.reserveCapacity(batch.count)
+        // A watcher that comes meanwhile reads history.
         let events = BatchEvents(
-            loadsPrevious: hub.wantsPrevious, bytesMax: options.recentEventBytesMax)
+            loadsPrevious: hub.wantsPrevious, bytesMax: isWatched ? options.recentEventBytesMax : 0)
         let removable = stored.withLock { $0.isCompacting } ? readers.beginRemoval() : nil
         defer { if removable != nil { readers.endRemoval() } }
         try change(events, batch, pulse: pulse) { applier throws(KeyspaceError) in
@@ -64,6 +65,9 @@ extension Keyspace {
         }
         return stored.withLock { $0.isCompacting && $0.compactScan.revision <= removable }
     }
+
+    /// Whether any watch is open.
+    public var isWatched: Bool { hub.hasWatchers }
 
     /// Whether `compactStep` is in the middle of its work.
     public var isCompacting: Bool { stored.withLock { $0.isCompacting } }

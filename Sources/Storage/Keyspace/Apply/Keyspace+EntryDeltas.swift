@@ -52,13 +52,34 @@ extension Applier {
             } else if values.isEmpty, events.loadsPrevious {
                 let base: Bytes = try view.value(of: entry)
                 (value, lastBase) = (delta.applied(to: base), (entry.position, base))
+            } else if events.keepsNone, let update: PutRequest = command.loneUpdate {
+                let result: CommandResult? = unsafe try delta.withValue(from: entry, in: view) {
+                    value throws(KeyspaceError) in
+                    if case .deltas(_, .stamped(let stamp, let stamped)) = command,
+                        let refusal: StoreError = try refusal(of: stamped, stamp)
+                    {
+                        return command.refused(refusal)
+                    }
+                    return .transaction(unsafe try apply(update, value: value))
+                }
+                return result ?? command.refused(.otherBase)
             } else {
-                value = try delta.applied(to: entry, in: view)
+                value = unsafe try delta.withValue(from: entry, in: view) { unsafe $0.bytes }
             }
             guard let value else { return command.refused(.otherBase) }
             values.append((put.position, value))
         }
         return try apply(command.replacing(values))
+    }
+}
+
+extension Command {
+    /// The put of a valid transaction with a delta that does nothing else if its one guard holds.
+    fileprivate var loneUpdate: PutRequest? {
+        guard case .transaction(let request) = unstamped, request.compares.count == 1,
+            (try? request.validate()) != nil
+        else { return nil }
+        return request.onlyPutOnSuccess
     }
 }
 

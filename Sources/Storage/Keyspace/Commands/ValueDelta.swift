@@ -28,21 +28,32 @@ public struct ValueDelta: Sendable, Hashable {
 
     /// Nil if that is not the base from which it was made.
     public func applied(to base: Bytes) -> Bytes? {
-        checked(ByteDelta.apply(instructions, to: base, count: count))
+        unsafe withRaw(base) { base -> Bytes? in
+            unsafe try? withValue(base: [base]) { unsafe $0.bytes }
+        }
     }
 
-    /// The same for the value of an entry, which is read chunk by chunk.
-    func applied(to entry: IndexEntry, in view: StateView) throws(KeyspaceError) -> Bytes? {
-        guard
-            var builder = DeltaBuilder(instructions, baseBytes: Int(entry.valueBytes), count: count)
-        else { return nil }
-        var records = unsafe try view.cursor(view.tables.records)
-        unsafe try view.visitValue(of: entry, &records) { unsafe builder.take($0) }
-        return checked(builder.value)
+    /// Calls `body` with the value. Returns nil instead if the entry's value is not the base.
+    func withValue<Value>(
+        from entry: IndexEntry, in view: StateView,
+        _ body: (ValuePieces) throws(KeyspaceError) -> Value
+    ) throws(KeyspaceError) -> Value? {
+        if let parts = unsafe view.lastingParts(of: entry) {
+            return unsafe try withValue(base: parts, body)
+        }
+        return unsafe try withRaw(view.value(of: entry)) { base throws(KeyspaceError) -> Value? in
+            unsafe try withValue(base: [base], body)
+        }
     }
 
-    private func checked(_ value: Bytes?) -> Bytes? {
-        value.flatMap { CRC32C.checksum($0) == checksum ? $0 : nil }
+    private func withValue<Value>(
+        base: [UnsafeRawBufferPointer], _ body: (ValuePieces) throws(KeyspaceError) -> Value
+    ) throws(KeyspaceError) -> Value? {
+        unsafe try ValuePieces.with(instructions, base: base, count: count) {
+            value throws(KeyspaceError) -> Value? in
+            guard unsafe value.checksum == checksum else { return nil }
+            return unsafe try body(value)
+        }
     }
 
     init(reading reader: inout ByteReader) throws(DecodingFailure) {

@@ -17,11 +17,21 @@ package enum ByteDelta {
 
     /// Nil unless the instructions fit `base` and build exactly `count` bytes.
     package static func apply(_ instructions: Bytes, to base: Bytes, count: Int) -> Bytes? {
-        guard var builder = DeltaBuilder(instructions, baseBytes: base.count, count: count) else {
-            return nil
+        unsafe withRaw(base) { base -> Bytes? in
+            unsafe try? ValuePieces.with(instructions, base: [base], count: count) {
+                unsafe $0.bytes
+            }
         }
-        unsafe base.withUnsafeBytes { unsafe builder.take($0) }
-        return builder.value
+    }
+
+    /// Whether the instructions build `target` from `base`.
+    package static func builds(_ target: Bytes, _ instructions: Bytes, from base: Bytes) -> Bool {
+        let isSame: Bool? = unsafe withRaw(base) { base -> Bool? in
+            unsafe try? ValuePieces.with(instructions, base: [base], count: target.count) {
+                unsafe $0.equals(target)
+            }
+        }
+        return isSame == true
     }
 
     private static func search(

@@ -1,5 +1,4 @@
 import Basics
-import Glibc
 import LMDB
 
 /// Which superseded versions become deltas, among the keys that `PackingRules` names.
@@ -31,7 +30,7 @@ struct DeltaScan: Sendable {
     private static let skippedBytes: Int = 64
 
     private let rules: PackingRules
-    /// The key of the last chunk that was looked at.
+    /// The chunks up to this key are behind the scan.
     private var last: RecordKey = RecordKey(.none)
 
     init(_ rules: PackingRules) { self.rules = rules }
@@ -42,22 +41,32 @@ struct DeltaScan: Sendable {
         let plainBytes: Int64 = try view.plainBytes()
         guard view.stored.hasDeltas || plainBytes > rules.deltas.plainBytesMax else { return batch }
         var cursor = unsafe try view.cursor(view.tables.records)
-        var found = unsafe try withRaw(of: last) { raw throws(KeyspaceError) in
-            unsafe try cursor.seek(above: raw)
+        func seek(above key: RecordKey) throws(KeyspaceError) -> Cursor.Entry? {
+            unsafe try withRaw(of: key) { raw throws(KeyspaceError) in
+                unsafe try cursor.seek(above: raw)
+            }
         }
+        var found = unsafe try seek(above: last)
         var bytes: Int = 0
         while let entry = unsafe found, !batch.hasMore {
             guard let key = unsafe RecordKey(entry.key) else {
                 throw unsafe KeyspaceError(damaged: .records, entry.key, "not a record's key")
             }
-            if let seen = unsafe rules.largePut(key, entry.value), seen.version % 2 == 1 {
-                let base: RecordPosition = unsafe try view.header(entry.value, key).previous
-                bytes += try addDeltas(against: base, view, to: &batch)
+            if let seen = unsafe rules.largePut(key, entry.value) {
+                if seen.version % 2 == 1 {
+                    let base: RecordPosition = unsafe try view.header(entry.value, key).previous
+                    bytes += try addDeltas(against: base, view, to: &batch)
+                }
+                // The pages of its other chunks may have to come from the disk.
+                bytes += unsafe entry.value.count
+                last = RecordKey(key.position, chunk: .max)
+                unsafe found = try seek(above: last)
+            } else {
+                bytes += Self.skippedBytes
+                last = key
+                unsafe found = try cursor.next(after: entry.key)
             }
-            bytes += Self.skippedBytes
             batch.hasMore = bytes >= rules.deltas.stepBytes
-            last = key
-            unsafe found = try cursor.next(after: entry.key)
         }
         return batch
     }
@@ -100,8 +109,7 @@ struct DeltaScan: Sendable {
     private func replacement(of old: Record, hash: UInt64, _ base: Record) -> Replacement? {
         let bytesMax: Int = rules.deltas.requiresSaving ? old.value.count / 2 : .max
         guard let instructions = ByteDelta.make(old.value, from: base.value, bytesMax: bytesMax),
-            let again = ByteDelta.apply(instructions, to: base.value, count: old.value.count),
-            isSame(again, old.value)
+            ByteDelta.builds(old.value, instructions, from: base.value)
         else { return nil }
         var record: Record = old
         record.value = RecordDelta(
@@ -110,11 +118,6 @@ struct DeltaScan: Sendable {
         .encode()
         record.header.deltaBytes = UInt32(record.value.count)
         return Replacement(delta: RecordAssembly.Whole(record), base: base.position)
-    }
-
-    /// `==` of arrays goes byte by byte.
-    private func isSame(_ left: Bytes, _ right: Bytes) -> Bool {
-        unsafe left.count == right.count && memcmp(left, right, left.count) == 0
     }
 }
 

@@ -23,10 +23,14 @@ final class Packer: Sendable {
         var recentBytes: Int = 0
         var isInBurst: Bool = false
         var spareBytes: Int64 = 0
+        /// Steps that pass before deltas are looked for again.
+        var gatheringSteps: Int = 0
     }
 
     /// About so many steps count for whether there is a burst.
     private static let recentSteps: Int = 8
+    /// Once the thread has caught up with large updates, it lets those of so many steps gather.
+    private static let gatheringSteps: Int = 8
 
     private let inner: Monitor<Inner>
     private let readers: ReaderPool
@@ -50,11 +54,12 @@ final class Packer: Sendable {
         revision: Int64, spareBytes: Int64,
         _ move: (PackingScan.Batch) throws(KeyspaceError) -> Void
     ) throws(KeyspaceError) -> Bool {
-        let (phase, isInBurst): (Phase, Bool) = inner.withLock { inner in
+        let (phase, isInBurst, gathers): (Phase, Bool, Bool) = inner.withLock { inner in
             let share: Int = inner.recentBytes / Self.recentSteps
             inner.recentBytes -= share
             (inner.isInBurst, inner.spareBytes) = (share > rules.burstBytes, spareBytes)
-            return (inner.phase, inner.isInBurst)
+            inner.gatheringSteps = max(0, inner.gatheringSteps - 1)
+            return (inner.phase, inner.isInBurst, inner.gatheringSteps > 0)
         }
         switch phase {
         case .stopped, .idle(doneAt: revision): return false
@@ -71,7 +76,7 @@ final class Packer: Sendable {
             enter(.idle(doneAt: revision))
             return false
         }
-        if isInBurst, !makesDeltas {
+        if makesDeltas ? gathers : isInBurst {
             enter(.idle(doneAt: nil))
         } else if worksOnCaller {
             prepare(at: revision)
@@ -130,7 +135,11 @@ final class Packer: Sendable {
             try scan.next(view, makesDeltas: makesDeltas, packs: packs, spareBytes: spareBytes)
         }
         guard let batch else { return enter(.idle(doneAt: revision)) }
-        inner.withLock { $0.scan = scan }
+        let hasCaughtUp: Bool = scan.deltasDoneAt >= revision && !(packs && batch.hasMore)
+        inner.withLock { inner in
+            inner.scan = scan
+            if hasCaughtUp, !worksOnCaller { inner.gatheringSteps = Self.gatheringSteps }
+        }
         let isEmpty: Bool = batch.chunks.isEmpty && batch.deltas.isEmpty
         enter(isEmpty ? .idle(doneAt: batch.hasMore ? nil : revision) : .ready(batch))
     }

@@ -147,6 +147,31 @@ extension StateView {
         of entry: IndexEntry, _ records: inout TableCursor,
         _ visit: (UnsafeRawBufferPointer) -> Void
     ) throws(KeyspaceError) {
+        guard unsafe try !visitFullValue(of: entry, &records, visit) else { return }
+        let value: Bytes = try valueOfDelta(entry)
+        if !value.isEmpty { unsafe value.withUnsafeBytes { unsafe visit($0) } }
+    }
+
+    /// The same in parts that last as long as the view. Nil if they are not all stored plainly, or
+    /// are damaged, which another way of reading them reports.
+    func lastingParts(of entry: IndexEntry) -> [UnsafeRawBufferPointer]? {
+        var plain: StateView = self
+        plain.stored.hasPacked = false
+        guard var records = unsafe try? cursor(tables.records) else { return nil }
+        var parts: [UnsafeRawBufferPointer] = unsafe []
+        unsafe parts.reserveCapacity(
+            RecordHeader.chunks(ofContentBytes: Int(entry.valueBytes)) + 1)
+        let isFound: Bool? = unsafe try? plain.visitFullValue(of: entry, &records) {
+            unsafe parts.append($0)
+        }
+        return unsafe isFound == true ? parts : nil
+    }
+
+    /// Returns false if there is no full record.
+    private func visitFullValue(
+        of entry: IndexEntry, _ records: inout TableCursor,
+        _ visit: (UnsafeRawBufferPointer) -> Void
+    ) throws(KeyspaceError) -> Bool {
         let recordKey = RecordKey(entry.position)
         let chunk = unsafe try withRaw(of: recordKey) { raw throws(KeyspaceError) in
             unsafe try records.find(raw)
@@ -160,9 +185,7 @@ extension StateView {
                 Int(header.keyBytes)..<header.contentBytes, first, recordKey, &hash, visit)
             try check(hash.value, of: entry)
         }
-        guard found == nil else { return }
-        let value: Bytes = try valueOfDelta(entry)
-        if !value.isEmpty { unsafe value.withUnsafeBytes { unsafe visit($0) } }
+        return found != nil
     }
 
     private func check(_ hash: UInt64, of entry: IndexEntry) throws(KeyspaceError) {

@@ -22,6 +22,14 @@ struct BatchEvents {
     var count: Int { puts + deletes }
     /// Whether the next event carries the previous value.
     var loadsPrevious: Bool { wantsPrevious && droppedKeys == nil }
+    var keepsNone: Bool { bytesLeft == 0 && open.isEmpty }
+
+    /// Counts a put whose event lacks its value.
+    mutating func add(_ event: Event, withoutValueBytes count: Int) {
+        precondition(keepsNone, "an event without its value would reach a watcher")
+        add(event)
+        putBytes += count
+    }
 
     mutating func add(_ event: Event) {
         if event.kind == .put {

@@ -73,6 +73,8 @@ final class WatchHub: Sendable {
                 commitBytesMax: options.watchedCommitBytesMax, auth: auth))
     }
 
+    var hasWatchers: Bool { open.withLock { $0.all > 0 } }
+
     /// Whether events should carry previous values from the start.
     var wantsPrevious: Bool { open.withLock { $0.wantingPrevious > 0 } }
 
@@ -147,7 +149,7 @@ final class WatchHub: Sendable {
             inner.compactRevision = state.compactRevision
             guard let first = groups.first?.first else { return }
             let ready = inner.takeInterested(groups)
-            if open.withLock({ $0.all > 0 }) {
+            if hasWatchers {
                 for group in groups { inner.ring.append(group) }
             } else {
                 // Whoever comes later and asks for them reads history.
