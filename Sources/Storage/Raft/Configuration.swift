@@ -31,6 +31,9 @@ extension Raft {
         /// that nobody waits for. Slow commits stretch it (`Pacing`). 0 turns that off; otherwise
         /// the shell heeds `pacingDeadline`.
         public var pacingNanoseconds: UInt64 = 0
+        /// So many heartbeats in a row may be left out for a member that gets and acknowledges
+        /// entries. It may then hear nothing for almost two of their intervals.
+        public var omittedHeartbeatsMax: Int = 0
 
         public init(
             id: UInt64, electionTicksMin: Int = 6, heartbeatTicks: Int = 1,

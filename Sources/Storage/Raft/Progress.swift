@@ -42,6 +42,10 @@ struct Progress: Sendable, Hashable {
     /// For `Pacing`: when the last append left, and whether the last commit did without the member.
     var sentAt: UInt64 = 0
     var wasLate: Bool = false
+    /// `match` and `next` when the last heartbeat was sent or left out.
+    private var matchAtHeartbeat: UInt64 = 0
+    private var nextAtHeartbeat: UInt64 = 0
+    private var omittedHeartbeats: Int = 0
     /// See `Raft.conflictingMembers`.
     private(set) var hasConflict: Bool = false
 
@@ -107,6 +111,20 @@ struct Progress: Sendable, Hashable {
         default:
             break
         }
+    }
+
+    /// A due heartbeat is left out if entries were both sent and acknowledged since the last.
+    mutating func omitsHeartbeat(inRowMax: Int) -> Bool {
+        guard state == .replicate, match > matchAtHeartbeat, next > nextAtHeartbeat,
+            omittedHeartbeats < inRowMax
+        else { return false }
+        (matchAtHeartbeat, nextAtHeartbeat) = (match, next)
+        omittedHeartbeats += 1
+        return true
+    }
+
+    mutating func heartbeatSent() {
+        (matchAtHeartbeat, nextAtHeartbeat, omittedHeartbeats) = (match, next, 0)
     }
 
     mutating func heartbeatAnswered(lastIndex: UInt64) {

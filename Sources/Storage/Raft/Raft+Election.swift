@@ -45,7 +45,7 @@ extension Raft {
         heartbeatElapsed += 1
         if beats, heartbeatElapsed >= configuration.heartbeatTicks {
             startLeaseRound()
-            sendHeartbeats()
+            sendDueHeartbeats()
         }
     }
 

@@ -133,6 +133,18 @@ extension Raft {
         output.snapshotsToSend.append(peers[slot].id)
     }
 
+    /// Only a heartbeat confirms reads, and only its answer asks for a snapshot in place of a state
+    /// that is of no use. Appends and their acknowledgements do its other work.
+    mutating func sendDueHeartbeats() {
+        let omittedMax: Int = reads.newestNumber == 0 ? configuration.omittedHeartbeatsMax : 0
+        guard omittedMax > 0 else { return sendHeartbeats() }
+        heartbeatElapsed = 0
+        reads.forgetQuickest()
+        for slot in peers.indices where !peers[slot].omitsHeartbeat(inRowMax: omittedMax) {
+            sendHeartbeat(slot)
+        }
+    }
+
     mutating func sendHeartbeats() {
         heartbeatElapsed = 0
         reads.forgetQuickest()
@@ -142,6 +154,7 @@ extension Raft {
     mutating func sendHeartbeat(_ slot: Int) {
         let commit: UInt64 =
             Mutant.isOn(.heartbeatCommitsAll) ? log.commit : min(peers[slot].match, log.commit)
+        if configuration.omittedHeartbeatsMax > 0 { peers[slot].heartbeatSent() }
         send(.heartbeat(commit: commit, read: reads.newestNumber), to: peers[slot].id)
     }
 

@@ -1,3 +1,4 @@
+import Keyspace
 import Raft
 
 /// Members tell each other what they can do and what they are busy with. What a member said counts
@@ -8,6 +9,7 @@ extension ReplicaCore {
         if canLead { own.insert(.canLead) }
         if freePages.isWanted { own.insert(.wantsToDefragment) }
         if freePages.isRunning { own.insert(.isDefragmenting) }
+        if !keyspace.isWatched { own.insert(.isUnwatched) }
         own.priority = settings.leaderPriority
         own.clusterVersion = version.stored
         own.newestVersion = settings.newestVersion
@@ -17,6 +19,15 @@ extension ReplicaCore {
     func announce(to peer: UInt64) {
         guard memberID != 0 else { return }
         environment.send([ownAnnouncement.answer], to: peer)
+    }
+
+    /// A member that has not said otherwise may have watchers. Called on each tick.
+    func noteWatchedPeers() {
+        guard raft?.role == .leader else { return }
+        let watched: [UInt64] = cluster.members.compactMap { member in
+            announcements.heard[member.id]?.contains(.isUnwatched) == true ? nil : member.id
+        }
+        raft?.setWatched(watched)
     }
 
     /// Called on each tick.

@@ -120,6 +120,9 @@ public final class ReplicaCore {
 
     private static let pacingNanoseconds: UInt64 = 4_000_000
 
+    /// Whether a follower can bear a silence of two heartbeat intervals.
+    private var mayOmitHeartbeats: Bool { electionTicks >= 6 && !settings.hasReadLeases }
+
     func raftConfiguration() -> Raft.Configuration {
         var configuration = Raft.Configuration(
             id: memberID, electionTicksMin: Int(electionTicks), heartbeatTicks: 1,
@@ -129,6 +132,7 @@ public final class ReplicaCore {
             uncommittedBytesMax: settings.uncommittedBytesMax, leaseNanoseconds: leaseNanoseconds,
             seed: settings.seed ^ memberID)
         configuration.pacingNanoseconds = Self.pacingNanoseconds
+        if mayOmitHeartbeats { configuration.omittedHeartbeatsMax = 3 }
         return configuration
     }
 
@@ -151,7 +155,10 @@ public final class ReplicaCore {
     public var nextRound: MonotonicTime {
         guard !hasMore else { return now }
         let tick: MonotonicTime = clock.nextTick.advanced(milliseconds: slack + rest)
-        return min(tick, MonotonicTime(nanoseconds: raft?.pacingDeadline ?? .max))
+        guard let held: UInt64 = raft?.pacingDeadline else { return tick }
+        // Writes are frequent, so the round of the next one will usually do the tick.
+        let delay: UInt64 = mayOmitHeartbeats ? settings.heartbeatMilliseconds / 5 : 0
+        return min(tick.advanced(milliseconds: delay), MonotonicTime(nanoseconds: held))
     }
 
     private var rest: UInt64 {
@@ -161,8 +168,7 @@ public final class ReplicaCore {
     /// A follower counts the tick that it slept through when it wakes, so it misses a leader no
     /// later for resting.
     private var mayRest: Bool {
-        guard settings.restsWhenIdle, electionTicks >= 6, !settings.hasReadLeases, !space.isLow
-        else { return false }
+        guard settings.restsWhenIdle, mayOmitHeartbeats, !space.isLow else { return false }
         if Mutant.isOn(.restsWhileBusy) { return true }
         return raft?.role == .follower ? clock.hasHeardLately : raft?.isIdleLeader == true
     }
@@ -325,6 +331,7 @@ public final class ReplicaCore {
         watchFreePages()
         watchVersion()
         announceIfDue()
+        noteWatchedPeers()
         try releaseLog()
         coverLog()
         try compactWhenIdle()

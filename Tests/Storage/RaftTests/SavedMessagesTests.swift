@@ -14,13 +14,14 @@ import Testing
         /// The leader's clock.
         var now: UInt64 = 0
 
-        init(voters: Int, savesMessages: Bool, pacing: UInt64 = 0) {
+        init(voters: Int, savesMessages: Bool, pacing: UInt64 = 0, omitting: Int = 0) {
             let membership = Membership(voters: Array(1...UInt64(voters)))
             replicas = membership.voters.map { id in
                 var configuration = Raft.Configuration(
                     id: id, electionTicksMin: 1_000, inflightMessagesMax: 4, seed: 1)
                 configuration.savesMessages = savesMessages
                 configuration.pacingNanoseconds = pacing
+                configuration.omittedHeartbeatsMax = omitting
                 return TestReplica(configuration, membership: membership)
             }
             replicas[0].raft.campaign()
@@ -111,6 +112,13 @@ import Testing
             }
         }
 
+        /// Returns who gets a heartbeat.
+        mutating func tick() -> [UInt64] {
+            replicas[0].raft.tick()
+            drain()
+            return network.compactMap { if case .heartbeat = $0.body { $0.to } else { nil } }
+        }
+
         /// Without a tick. Nothing reaches `silent`.
         mutating func settle(silent: UInt64 = 0) {
             repeat {
@@ -152,7 +160,7 @@ import Testing
     ) {
         let voters = seed % 3 == 0 ? 5 : 3
         var worlds = [true, false].map { World(voters: voters, savesMessages: $0) }
-        worlds.append(World(voters: voters, savesMessages: true, pacing: 1000))
+        worlds.append(World(voters: voters, savesMessages: true, pacing: 1000, omitting: 3))
         for index in worlds.indices { worlds[index].run(seed: seed, losing: losing) }
         let expected = worlds[1].replicas[0].applied
         #expect(expected.count > 30)
@@ -200,11 +208,11 @@ import Testing
 
     @Test func `Slow commits stretch the period, and quick ones end that`() {
         var world = World(voters: 3, savesMessages: true, pacing: 1000)
-        #expect(world.write(100, taking: 700) == 4)
+        #expect(world.write(100, taking: 700) == 7)
         #expect(world.sent < 280)
         let lastWrite = world.now
         world.settleInTime()
-        #expect(world.now <= lastWrite + 4500)
+        #expect(world.now <= lastWrite + 8500)
         #expect(world.replicas.allSatisfy { $0.applied == world.replicas[0].applied })
         world.write(3, taking: 0)
         let quickWrite = world.now
@@ -212,14 +220,88 @@ import Testing
         #expect(world.now <= quickWrite + 1500)
     }
 
+    @Test func `A member with watchers waits for half of the least period at most`() {
+        var world = World(voters: 3, savesMessages: true, pacing: 1000)
+        world.replicas[0].raft.setWatched([2, 3])
+        #expect(world.write(100, taking: 700) == 0)
+        #expect(world.write(100, taking: 100) > 0)
+        let lastWrite = world.now
+        world.settleInTime()
+        #expect(world.now <= lastWrite + 750)
+        #expect(world.replicas.allSatisfy { $0.applied == world.replicas[0].applied })
+    }
+
+    @Test func `Acknowledged entries stand for three heartbeats in a row`() {
+        var world = World(voters: 3, savesMessages: true, omitting: 3)
+        let heartbeats = (0..<8).map { _ in
+            world.write(1)
+            return world.tick()
+        }
+        #expect(heartbeats == [[], [], [], [2, 3], [], [], [], [2, 3]])
+    }
+
+    @Test func `A member gets its heartbeat unless entries were both sent and acknowledged`() {
+        var world = World(voters: 3, savesMessages: true, omitting: 3)
+        #expect(world.tick() == [])
+        #expect(world.tick() == [2, 3])
+        world.settle()
+        world.propose("slow")
+        #expect(world.tick() == [2, 3])
+        world.settle()
+        #expect(world.tick() == [2, 3])
+        world.settle()
+        world.propose("lost for one")
+        world.settle(silent: 3)
+        #expect(world.tick() == [3])
+    }
+
+    @Test func `No heartbeat is left out while a read waits for one`() {
+        var world = World(voters: 3, savesMessages: true, omitting: 3)
+        world.read(1)
+        world.network = []
+        world.write(1)
+        #expect(world.openReads.count == 1 && world.tick() == [2, 3])
+        world.settle()
+        #expect(world.openReads.isEmpty)
+    }
+
+    @Test func `A member that wants a snapshot is heard while writes go on`() {
+        var world = World(voters: 3, savesMessages: true, omitting: 3)
+        let isRequested = world.replicas[2].raft.requestSnapshot()
+        for _ in 0..<4 {
+            world.write(1)
+            _ = world.tick()
+        }
+        world.deliver(from: 1, to: 3)
+        let asks = Message.Body.appendRejected(index: 0, hintIndex: 0, hintTerm: 0)
+        #expect(isRequested && world.network.contains { $0.body == asks })
+    }
+
+    @Test(arguments: 20..<28)
+    func `An overdue commit does not wait for the stretched period`(writes: Int) {
+        var world = World(voters: 3, savesMessages: true, pacing: 1000)
+        world.write(writes, taking: 400)
+        let began = world.now
+        world.propose("unanswered")
+        world.settle(silent: 2)
+        while world.replicas[0].raft.commitIndex < world.replicas[0].raft.lastIndex,
+            let deadline = world.replicas[0].raft.pacingDeadline
+        {
+            world.wait(deadline - world.now)
+            world.settle(silent: 2)
+        }
+        #expect(world.replicas[0].raft.commitIndex == world.replicas[0].raft.lastIndex)
+        #expect(world.now <= began + 3 * 400 + 500)
+    }
+
     @Test func `A stretched period holds back no large batch`() {
         var world = World(voters: 3, savesMessages: true, pacing: 1000)
-        #expect(world.write(20, entries: 5, taking: 1000) == 0)
+        #expect(world.write(20, entries: 8, taking: 1000) == 0)
     }
 
     @Test func `Writes that are the longest period apart are not paced, however slow`() {
         var world = World(voters: 3, savesMessages: true, pacing: 1000)
-        #expect(world.write(10, taking: 4000) == 0)
+        #expect(world.write(10, taking: 8000) == 0)
         #expect(world.replicas[0].raft.pacingDeadline == nil)
     }
 

@@ -26,6 +26,8 @@ import Testing
 
     @Test func `An idle leader sends every second heartbeat, a busy one each`() throws {
         let fixture = try idleLeader { _ in }
+        // The leader's first entry stands for this heartbeat.
+        _ = try sleep(fixture)
         let before = fixture.environment.messages.count
         #expect(try [sleep(fixture), sleep(fixture)] == [100, 100])
         #expect(fixture.environment.messages.count - before == 4)
@@ -33,17 +35,52 @@ import Testing
         #expect(try sleep(fixture) == 50)
     }
 
-    @Test func `A leader wakes before its tick for an append that it has held`() throws {
+    /// Bit 6 says that the member has no watchers. Release 0.7 never sets it.
+    @Test(arguments: [(0x23, 3), (0x63, 6)])
+    func `A leader wakes before its tick for an append that it has held`(
+        announced: Int64, milliseconds: UInt64
+    ) throws {
         let fixture = try idleLeader { _ in }
+        try fixture.tick { [2, 3].map { fixture.announcement(from: $0, announced) } }
         for index in UInt64(2)...4 {
             try fixture.step([fixture.write(.compact(1))])
             try fixture.acknowledge()
             #expect(fixture.core.raft?.commitIndex == index)
         }
         #expect(fixture.core.raft?.progress.map(\.next) == [5, 4])
-        #expect(try sleep(fixture) == 6)
+        #expect(try sleep(fixture) == milliseconds)
         #expect(fixture.core.raft?.progress.map(\.next) == [5, 5])
         #expect(try sleep(fixture) > 6)
+    }
+
+    @Test(arguments: [(false, 3), (true, 1)])
+    func `A tick waits a little for the next of frequent writes, but not with read leases`(
+        hasReadLeases: Bool, milliseconds: UInt64
+    ) throws {
+        let fixture = try idleLeader { $0.hasReadLeases = hasReadLeases }
+        try fixture.tick { [fixture.announcement(from: 3, 0x63)] }
+        fixture.now = fixture.now.advanced(milliseconds: 49)
+        for _ in 0..<3 {
+            try fixture.step([fixture.write(.compact(1))])
+            try fixture.acknowledge()
+        }
+        #expect(fixture.core.nextRound.milliseconds(since: fixture.now) == milliseconds)
+    }
+
+    @Test func `A member announces whether it has watchers`() throws {
+        let fixture = try CoreFixture()
+        func saysUnwatched() throws -> Bool {
+            try fixture.tick()
+            guard case .value(let bits)? = fixture.environment.answers.last?.body else {
+                throw StoreError.stopped
+            }
+            return bits & 0x40 != 0
+        }
+        #expect(try saysUnwatched())
+        var watch = fixture.environment.keyspace?.watch(WatchRequest(.all))
+        #expect(try !saysUnwatched() && watch != nil)
+        watch = nil
+        #expect(try saysUnwatched())
     }
 
     @Test func `Not with read leases or a short election timeout`() throws {

@@ -12,6 +12,8 @@ struct Announcement: OptionSet, Sendable, Hashable {
     static let canLead: Announcement = Announcement(rawValue: 1 << 2)
     static let wantsToDefragment: Announcement = Announcement(rawValue: 1 << 3)
     static let isDefragmenting: Announcement = Announcement(rawValue: 1 << 4)
+    /// No watch is open on it, so nobody sees at once when it applies an entry.
+    static let isUnwatched: Announcement = Announcement(rawValue: 1 << 6)
 
     private static let answerNumber: UInt64 = 1
 
