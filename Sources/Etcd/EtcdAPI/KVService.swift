@@ -19,10 +19,11 @@ final class KVService: Sendable {
     func register(on router: inout GRPCRouter) {
         let access = access
         func unary(
-            _ name: String,
+            _ name: String, findBulk: GRPCDeframer.BulkFinder? = nil,
             _ method: @escaping @Sendable (Bytes, any Store, GRPCReply) -> Void
         ) {
-            router.unary("/etcdserverpb.KV/" + name) { message, context, reply in
+            router.unary("/etcdserverpb.KV/" + name, findBulk: findBulk) {
+                message, context, reply in
                 guard let store = access.store(context, reply) else { return }
                 method(message, store, reply)
             }
@@ -30,7 +31,7 @@ final class KVService: Sendable {
         unary("Range") { self.range($0, $1, $2) }
         unary("Put") { self.put($0, $1, $2) }
         unary("DeleteRange") { self.delete($0, $1, $2) }
-        unary("Txn") { self.transaction($0, $1, $2) }
+        unary("Txn", findBulk: TransactionRequest.placeOfValue) { self.transaction($0, $1, $2) }
         unary("Compact") { self.compact($0, $1, $2) }
         router.stream("/etcdserverpb.KV/RangeStream") { context, stream in
             RecipeCall(stream) { message in
@@ -48,12 +49,19 @@ final class KVService: Sendable {
     private func decode<Request: ProtobufDecodable>(
         _ message: Bytes, _ reply: GRPCReply, _ check: (Request) throws(StoreError) -> Void
     ) -> Request? {
-        if let refusal = limits.refusal(of: message) {
+        decode(bytes: message.count, reply, check) { try Request(protobuf: message) }
+    }
+
+    private func decode<Request>(
+        bytes: Int, _ reply: GRPCReply, _ check: (Request) throws(StoreError) -> Void,
+        read: () throws -> Request
+    ) -> Request? {
+        if let refusal = limits.refusal(ofBytes: bytes) {
             reply(refusal)
             return nil
         }
         do {
-            let request = try Request(protobuf: message)
+            let request = try read()
             try check(request)
             return request
         } catch let failure as DecodingFailure {
@@ -155,7 +163,13 @@ final class KVService: Sendable {
         let check = { (request: TransactionRequest) throws(StoreError) in
             try request.validate(operationsMax: limits.operationsMax)
         }
-        guard let request: TransactionRequest = decode(message, reply, check) else { return }
+        let value: Bytes = reply.takeBulk()
+        let bytes: Int = message.count + value.count
+        let request: TransactionRequest? = decode(bytes: bytes, reply, check) {
+            if value.isEmpty { return try TransactionRequest(protobuf: message) }
+            return try TransactionRequest(protobuf: message, without: value)
+        }
+        guard let request else { return }
         guard !request.isReadOnly else { return read(request, store, reply) }
         store.transaction(request) { result in
             reply(result) { response in

@@ -19,7 +19,9 @@ public struct RequestLimits: Sendable, Hashable {
     }
 
     /// Why a request is not looked at; nil if it may be.
-    func refusal(of message: Bytes) -> GRPCStatus? {
-        message.count > bytesMax ? GRPCStatus(StoreError.requestTooLarge) : nil
+    func refusal(of message: Bytes) -> GRPCStatus? { refusal(ofBytes: message.count) }
+
+    func refusal(ofBytes count: Int) -> GRPCStatus? {
+        count > bytesMax ? GRPCStatus(StoreError.requestTooLarge) : nil
     }
 }

@@ -25,19 +25,21 @@ final class GRPCUnaryCall: HTTPRequestReceiver, @unchecked Sendable {
     private let handler: GRPCRouter.Unary
     private var deframer: GRPCDeframer
     private var message: Bytes?
+    /// What `message` lacks. The handler takes it, on the event loop.
+    var bulk: Bytes = []
     private var partial: PartialMessage = PartialMessage()
     private var isAnswered = false
 
     init(
         _ context: GRPCContext, _ stream: any HTTPServerStream, _ meter: GRPCCallMeter,
-        _ messageBytesMax: Int, _ gate: (any GRPCCallGate)?, _ handler: @escaping GRPCRouter.Unary
+        _ deframer: GRPCDeframer, _ gate: (any GRPCCallGate)?, _ handler: @escaping GRPCRouter.Unary
     ) {
         self.gate = gate
         self.context = context
         self.stream = stream
         self.meter = meter
         self.handler = handler
-        deframer = GRPCDeframer(messageBytesMax: messageBytesMax)
+        self.deframer = deframer
     }
 
     func receive(_ bytes: ByteBuffer) {
@@ -51,10 +53,10 @@ final class GRPCUnaryCall: HTTPRequestReceiver, @unchecked Sendable {
                 guard message == nil else {
                     throw GRPCStatus(.internalError, "grpc: second message of a unary call")
                 }
-                guard meter.chargeRest(of: next.count) else { throw .tooManyRequests }
-                message = next
+                (message, bulk) = (next, deframer.takeBulk())
+                guard meter.chargeRest(of: next.count + bulk.count) else { throw .tooManyRequests }
             }
-            let held: Int = deframer.heldBytes + (message?.count ?? 0)
+            let held: Int = deframer.heldBytes + (message?.count ?? 0) + bulk.count
             guard held >= ClaimPool.progressBytes else { return }
             guard partial.hold(held, of: stream, by: self, evict: { $0.evict() }) else {
                 throw .tooManyRequests
@@ -72,7 +74,7 @@ final class GRPCUnaryCall: HTTPRequestReceiver, @unchecked Sendable {
         isAnswered = true
         self.message = nil
         partial.release()
-        meter.received(messageBytes: message.count)
+        meter.received(messageBytes: message.count + bulk.count)
         guard let gate else { return handler(message, context, GRPCReply(call: self)) }
         gate.refusal { status in
             self.stream.eventLoop.execute {
@@ -97,7 +99,7 @@ final class GRPCUnaryCall: HTTPRequestReceiver, @unchecked Sendable {
 
     private func fail(_ status: GRPCStatus) {
         isAnswered = true
-        message = nil
+        (message, bulk) = (nil, [])
         partial.release()
         deframer = GRPCDeframer(messageBytesMax: 0)
         GRPCReply(call: self)(status)

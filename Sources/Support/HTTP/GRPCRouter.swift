@@ -31,6 +31,13 @@ public struct GRPCReply: Sendable {
     /// The thread on which an answer goes out without another hop.
     public var workQueue: (any WorkQueue)? { stream.workQueue }
 
+    /// The part of the request that was gathered apart; empty if there is none. Only for the
+    /// handler, before it returns.
+    public func takeBulk() -> Bytes {
+        assertOwner(stream.eventLoop.inEventLoop)
+        return exchange(&call.bulk, with: [])
+    }
+
     public func callAsFunction(_ message: Bytes) {
         self(message, [], [])
     }
@@ -77,7 +84,7 @@ public struct GRPCRouter: HTTPHandler {
     public typealias Stream = @Sendable (GRPCContext, GRPCServerStream) -> any GRPCMessageReceiver
 
     enum Method: Sendable {
-        case unary(messageBytesMax: Int, Unary)
+        case unary(GRPCDeframer, Unary)
         case stream(messageBytesMax: Int, Stream)
     }
 
@@ -104,13 +111,15 @@ public struct GRPCRouter: HTTPHandler {
 
     /// A method with one message each way. `path` is `/package.Service/Method`; the handler runs
     /// on the event loop and answers through `GRPCReply` when it can.
+    ///
+    /// - Parameter findBulk: The handler's message lacks what that names: see `GRPCReply.takeBulk`.
     public mutating func unary(
-        _ path: String, messageBytesMax: Int? = nil, _ handler: @escaping Unary
+        _ path: String, messageBytesMax: Int? = nil, findBulk: GRPCDeframer.BulkFinder? = nil,
+        _ handler: @escaping Unary
     ) {
-        methods[path] = (
-            .unary(messageBytesMax: messageBytesMax ?? self.messageBytesMax, handler),
-            metrics?.add(path, .unary)
-        )
+        let deframer = GRPCDeframer(
+            messageBytesMax: messageBytesMax ?? self.messageBytesMax, findBulk: findBulk)
+        methods[path] = (.unary(deframer, handler), metrics?.add(path, .unary))
     }
 
     /// A method with any number of messages each way; `kind` is what its callers see it as.
@@ -165,10 +174,10 @@ public struct GRPCRouter: HTTPHandler {
         let context = GRPCContext(head)
         let gate = gate.flatMap { $0.concerns(head.headers) ? $0 : nil }
         switch method {
-        case .unary(let bytesMax, let handler):
+        case .unary(let deframer, let handler):
             return { stream in
                 let meter = GRPCCallMeter(metrics, budget: stream.budget)
-                return GRPCUnaryCall(context, stream, meter, bytesMax, gate, handler)
+                return GRPCUnaryCall(context, stream, meter, deframer, gate, handler)
             }
         case .stream(let bytesMax, let handler):
             return { stream in

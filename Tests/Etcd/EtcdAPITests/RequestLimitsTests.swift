@@ -23,6 +23,24 @@ struct RequestLimitsTests {
         PutRequest(key: bytes("big"), value: Bytes(repeating: 7, count: bytesCount)).protobufBytes
     }
 
+    @Test func `A value that is gathered apart counts, and is stored whole`() async throws {
+        let value = (0..<40_000).map { UInt8($0 % 251) }
+        let updates = [value, value + [1]].map {
+            TransactionRequest(success: [.put(PutRequest(key: bytes("big"), value: $0))])
+                .protobufBytes
+        }
+        let method = "/etcdserverpb.KV/Txn"
+        let limits = RequestLimits(bytesMax: updates[0].count)
+        try await withServedStore(limits: limits) { store, port in
+            try await withChannel(port) { channel in
+                #expect(await channel.refusal(method, updates[0]) == nil)
+                #expect(await channel.refusal(method, updates[1]) == Self.tooLarge)
+            }
+            let stored = try await store.range(RangeRequest(.all)).keyValues.map(\.value)
+            #expect(stored == [value])
+        }
+    }
+
     @Test func operations() async throws {
         let tooMany = GRPCStatus(
             .invalidArgument, "etcdserver: too many operations in txn request")

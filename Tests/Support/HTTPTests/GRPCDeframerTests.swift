@@ -9,12 +9,16 @@ struct GRPCDeframerTests {
         var random = SeededRandom(seed: seed)
         let messages = (0..<12).map { number in
             let count = random.below([1, 6, 300, 40_000][random.below(4)])
-            return Bytes(repeating: UInt8(number), count: count / 2)
-                + Bytes(repeating: 255 - UInt8(number), count: count - count / 2)
+            return (0..<count).map { UInt8((number + $0) % 251) }
         }
         var stream = ByteBuffer()
         for message in messages { stream.writeGRPCMessage(message) }
-        var deframer = GRPCDeframer(messageBytesMax: 40_000)
+        let start = random.below(4000)
+        let findBulk: GRPCDeframer.BulkFinder = { _, count in
+            start..<(seed % 4 == 1 ? count : (start + count) / 2)
+        }
+        var deframer = GRPCDeframer(
+            messageBytesMax: 40_000, findBulk: seed % 2 == 1 ? findBulk : nil)
         var found = [Bytes]()
         while stream.readableBytes > 0 {
             let count = 1 + random.below([3, 100, 50_000][random.below(3)])
@@ -22,7 +26,12 @@ struct GRPCDeframerTests {
             deframer.append(try #require(part))
             // A caller need not take what is ready before it appends more.
             guard random.below(4) > 0 || stream.readableBytes == 0 else { continue }
-            while let message = try deframer.next() { found.append(message) }
+            while var message = try deframer.next() {
+                let bulk = deframer.takeBulk()
+                #expect(bulk.isEmpty == (seed % 2 == 0 || message.count + bulk.count < 4096))
+                if !bulk.isEmpty { message.insert(contentsOf: bulk, at: start) }
+                found.append(message)
+            }
         }
         #expect(found == messages)
     }
