@@ -48,7 +48,15 @@ extension TransactionRequest {
         guard let put = PlainPut(in: rest, messageBytes: rest.count + value.count),
             put.value.count == value.count
         else { preconditionFailure("the value was not taken from its place") }
-        try self.init(protobuf: Bytes(rest[..<put.start] + rest[put.value.lowerBound...]))
-        success.insert(.put(PutRequest(key: put.key, value: value)), at: 0)
+        let behind: ArraySlice<UInt8> = rest[put.value.lowerBound...]
+        guard var request = try? TransactionRequest(protobuf: Bytes(rest[..<put.start] + behind))
+        else {
+            // The error names a place in the message that was sent.
+            self = try TransactionRequest(
+                protobuf: Bytes(rest[..<put.value.lowerBound]) + value + behind)
+            return
+        }
+        request.success.insert(.put(PutRequest(key: put.key, value: value)), at: 0)
+        self = request
     }
 }

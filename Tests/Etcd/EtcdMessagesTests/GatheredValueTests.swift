@@ -38,12 +38,13 @@ import Testing
             guard
                 let place = TransactionRequest.placeOfValue(head: head, messageBytes: message.count)
             else { continue }
-            let whole = try? TransactionRequest(protobuf: message)
+            let whole = Result { try TransactionRequest(protobuf: message) }
             let value = Bytes(message[place])
             message.removeSubrange(place)
-            #expect((try? TransactionRequest(protobuf: message, without: value)) == whole)
+            let gathered = Result { try TransactionRequest(protobuf: message, without: value) }
+            #expect("\(gathered)" == "\(whole)")
             taken += 1
-            if whole == nil { refused += 1 }
+            if case .failure = whole { refused += 1 }
         }
         #expect(taken > 100 && refused > 0)
     }
