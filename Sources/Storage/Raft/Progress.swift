@@ -45,7 +45,7 @@ struct Progress: Sendable, Hashable {
     /// `match` and `next` when the last heartbeat was sent or left out.
     private var matchAtHeartbeat: UInt64 = 0
     private var nextAtHeartbeat: UInt64 = 0
-    private var omittedHeartbeats: Int = 0
+    private(set) var omittedHeartbeats: Int = 0
     /// See `Raft.conflictingMembers`.
     private(set) var hasConflict: Bool = false
 

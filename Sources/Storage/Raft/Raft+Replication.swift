@@ -137,7 +137,7 @@ extension Raft {
     /// that is of no use. Appends and their acknowledgements do its other work.
     mutating func sendDueHeartbeats() {
         let omittedMax: Int = reads.newestNumber == 0 ? configuration.omittedHeartbeatsMax : 0
-        guard omittedMax > 0 else { return sendHeartbeats() }
+        guard omittedMax > 0, !isIdleLeader else { return sendHeartbeats() }
         heartbeatElapsed = 0
         reads.forgetQuickest()
         for slot in peers.indices where !peers[slot].omitsHeartbeat(inRowMax: omittedMax) {

@@ -137,13 +137,16 @@ public struct Raft: Sendable, Hashable {
     }
 
     /// Whether this is a leader with nothing under way: every member has the whole log, and its
-    /// heartbeats only say that it is alive.
+    /// heartbeats only say that it is alive. It has not left out the last one, and will not leave
+    /// out the next, so a shell may skip a tick without making a longer silence.
     public var isIdleLeader: Bool {
         mutating get {
             let last: UInt64 = log.lastIndex
             return role == .leader && log.applied == last && log.persisted == last
                 && transferee == 0 && reads.newestNumber == 0 && !reads.hasWaiting
-                && peers.allSatisfy { $0.state == .replicate && $0.match == last }
+                && peers.allSatisfy {
+                    $0.state == .replicate && $0.match == last && $0.omittedHeartbeats == 0
+                }
         }
     }
 

@@ -23,7 +23,7 @@ extension ReplicaCore {
 
     /// A member that has not said otherwise may have watchers. Called on each tick.
     func noteWatchedPeers() {
-        guard raft?.role == .leader else { return }
+        guard !isAlone else { return }
         let watched: [UInt64] = cluster.members.compactMap { member in
             announcements.heard[member.id]?.contains(.isUnwatched) == true ? nil : member.id
         }

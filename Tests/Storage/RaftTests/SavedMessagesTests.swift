@@ -235,6 +235,7 @@ import Testing
         var world = World(voters: 3, savesMessages: true, omitting: 3)
         let heartbeats = (0..<8).map { _ in
             world.write(1)
+            world.propose("under way")
             return world.tick()
         }
         #expect(heartbeats == [[], [], [], [2, 3], [], [], [], [2, 3]])
@@ -242,10 +243,11 @@ import Testing
 
     @Test func `A member gets its heartbeat unless entries were both sent and acknowledged`() {
         var world = World(voters: 3, savesMessages: true, omitting: 3)
-        #expect(world.tick() == [])
         #expect(world.tick() == [2, 3])
         world.settle()
         world.propose("slow")
+        #expect(world.tick() == [2, 3])
+        world.settle(silent: 3)
         #expect(world.tick() == [2, 3])
         world.settle()
         #expect(world.tick() == [2, 3])
@@ -270,9 +272,10 @@ import Testing
         let isRequested = world.replicas[2].raft.requestSnapshot()
         for _ in 0..<4 {
             world.write(1)
+            world.propose("under way")
             _ = world.tick()
         }
-        world.deliver(from: 1, to: 3)
+        for _ in 0..<2 { world.deliver(from: 1, to: 3) }
         let asks = Message.Body.appendRejected(index: 0, hintIndex: 0, hintTerm: 0)
         #expect(isRequested && world.network.contains { $0.body == asks })
     }

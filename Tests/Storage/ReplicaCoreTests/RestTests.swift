@@ -26,8 +26,6 @@ import Testing
 
     @Test func `An idle leader sends every second heartbeat, a busy one each`() throws {
         let fixture = try idleLeader { _ in }
-        // The leader's first entry stands for this heartbeat.
-        _ = try sleep(fixture)
         let before = fixture.environment.messages.count
         #expect(try [sleep(fixture), sleep(fixture)] == [100, 100])
         #expect(fixture.environment.messages.count - before == 4)
@@ -65,6 +63,47 @@ import Testing
             try fixture.acknowledge()
         }
         #expect(fixture.core.nextRound.milliseconds(since: fixture.now) == milliseconds)
+    }
+
+    @Test(arguments: UInt64(0)..<4)
+    func `No follower goes without a message for much more than two heartbeats`(
+        seed: UInt64
+    ) throws {
+        let fixture = try idleLeader { _ in }
+        try fixture.tick { [2, 3].map { fixture.announcement(from: $0, seed < 2 ? 0x63 : 0x23) } }
+        var random = SeededRandom(seed: seed)
+        var heardAt = [UInt64(2): fixture.now, 3: fixture.now]
+        var answers = [(at: MonotonicTime, input: ReplicaInput)]()
+        var (nextWrite, longest) = (fixture.now, UInt64(0))
+        for _ in 0..<300 {
+            fixture.now = min(nextWrite, fixture.core.nextRound, answers.first?.at ?? nextWrite)
+            var inputs = answers.prefix { $0.at <= fixture.now }.map(\.input)
+            answers.removeFirst(inputs.count)
+            if nextWrite <= fixture.now {
+                inputs.append(fixture.write(.compact(1)))
+                let pause = random.below([4, 60, 400][random.below(3)])
+                nextWrite = fixture.now.advanced(milliseconds: UInt64(pause))
+            }
+            let before = fixture.environment.messages.count
+            try fixture.step(inputs)
+            for message in fixture.environment.messages[before...] {
+                let last = try #require(heardAt[message.to])
+                heardAt[message.to] = fixture.now
+                longest = max(longest, fixture.now.milliseconds(since: last))
+                var body = Message.Body.heartbeatResponse(read: 0)
+                if case .append(let index, _, let entries, _) = message.body {
+                    body = .appended(index: index + UInt64(entries.count))
+                }
+                let delay = UInt64(random.below(message.to == 3 ? 20 : 2))
+                answers.append(
+                    (
+                        fixture.now.advanced(milliseconds: delay),
+                        fixture.message(from: message.to, body)
+                    ))
+            }
+            answers.sort { $0.at < $1.at }
+        }
+        #expect((100...120).contains(longest))
     }
 
     @Test func `A member announces whether it has watchers`() throws {
